@@ -177,7 +177,7 @@ func (h *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 		if h.lostLastSuccess(old) {
 			n.Done = cmp.Or(before, h.now(n.Trigger.TickClock()))
 		}
-		if n.Live = h.runs.filterLive(old.Live); len(n.Live) > 0 && n.fixedDelay() {
+		if n.Live = h.unfinishedRuns(old); len(n.Live) > 0 && n.fixedDelay() {
 			n.Next = 0
 		}
 		return
@@ -560,7 +560,7 @@ func (h *scheduleCommandHandler) addRetriedRunToTombstone(r *Run) {
 		return
 	}
 	n := *old
-	n.Live = append(h.runs.filterLive(n.Live), r.ID)
+	n.Live = append(h.unfinishedRuns(old), r.ID)
 	h.schedules.set(&n)
 }
 

@@ -110,7 +110,7 @@ func (h *scheduleCommandHandler) fromTombstone(tombstone *Schedule, p *PutSchedu
 		sc.Canary.Spec = h.specs.internSpec(sc.Canary.Spec)
 	}
 
-	sc.Live = h.runs.filterLive(sc.Live)
+	sc.Live = h.unfinishedRuns(&sc)
 	if len(sc.Live) == 0 {
 		sc.Skips = 0
 	}
@@ -147,4 +147,20 @@ func (h *scheduleCommandHandler) notifyPrunedDependents(id string) {
 		}
 		h.schedules.set(&n)
 	}
+}
+
+// unfinishedRuns returns the runs of a deleted schedule that have not finished. Its tombstone
+// also lists those that have, and another run may have taken the ID of one since.
+func (h *scheduleCommandHandler) unfinishedRuns(tombstone *Schedule) (live []RunID) {
+	for _, id := range tombstone.Live {
+		r := h.runs.LiveRun(id)
+		if r == nil {
+			continue
+		}
+		owned := r.More != nil && r.More.Schedule == tombstone.ID
+		if owned || !format.ScheduleRunOwnership.Open(h) {
+			live = append(live, id)
+		}
+	}
+	return live
 }

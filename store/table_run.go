@@ -196,15 +196,6 @@ func (t *runTable) flushEntry(n *Run) *ChangedRun {
 	return c
 }
 
-func (t *runTable) filterLive(ids []RunID) (live []RunID) {
-	for _, id := range ids {
-		if t.LiveRun(id) != nil {
-			live = append(live, id)
-		}
-	}
-	return live
-}
-
 // singleUnstarted reports whether live holds exactly one run, and that run has not started.
 //
 // [OverlapReplace] does not replace such a run. Each replacement would go to the

@@ -444,6 +444,10 @@ const ScheduleCorrections Gate = 9
 // ahead of the remaining missed ticks.
 const OrderedCatchUp Gate = 9
 
+// ScheduleRunOwnership gives a recreated schedule only its own unfinished runs. Before, it
+// adopted any run that had reused the ID of one of them.
+const ScheduleRunOwnership Gate = 9
+
 // TaskHistory records a task's first defaults and its last handler. Before, a task that a
 // release had dropped looked like one whose workers were scaled to zero.
 const TaskHistory Gate = 7
