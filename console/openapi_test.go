@@ -155,10 +155,14 @@ func (d *document) read(n ast.Node) bool {
 
 var operationID = regexp.MustCompile(`[^a-z]+`)
 
-var link = regexp.MustCompile(`\[([A-Za-z.]+)\]`)
+var (
+	link           = regexp.MustCompile(`\[([A-Za-z.]+|docs/[^\]]+)\]`)
+	linkDefinition = regexp.MustCompile(`(?m)^\[[^\]]+\]: \S+$`)
+)
 
 // plainText unwraps a comment and removes doc links.
 func plainText(text string) string {
+	text = linkDefinition.ReplaceAllString(text, "")
 	return link.ReplaceAllString(strings.Join(strings.Fields(text), " "), "$1")
 }
 
