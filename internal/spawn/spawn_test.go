@@ -184,3 +184,22 @@ func TestActivityOf_DumpsNoStacksOfLargeProcess(t *testing.T) {
 		t.Errorf("got %d dumps, want none", dumps)
 	}
 }
+
+func TestProcessIdle_SeesAnyGoroutine(t *testing.T) {
+	var stop atomic.Bool
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for !stop.Load() {
+			runtime.Gosched()
+		}
+	})
+	if spawn.ProcessIdle() {
+		t.Error("the process is idle while a goroutine spins")
+	}
+
+	stop.Store(true)
+	wg.Wait()
+	for !spawn.ProcessIdle() { // until the runtime's own work has ended
+		time.Sleep(time.Millisecond)
+	}
+}

@@ -60,10 +60,7 @@ func NameOf(id int64) string { return "goroutine " + strconv.FormatInt(id, 10) }
 //
 // It may block for a tenth of a second, and must not be called in a synctest bubble.
 func ActivityOf(classify func(name string) (known, ignored bool)) Activity {
-	counts := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}, {Name: "/sched/goroutines/running:goroutines"}}
-	metrics.Read(counts)
-	runnable, running := counts[0].Value.Uint64(), counts[1].Value.Uint64()
-
+	runnable, running := schedulerCounts()
 	switch {
 	case runnable == 0 && running <= 1:
 		return Idle
@@ -73,6 +70,23 @@ func ActivityOf(classify func(name string) (known, ignored bool)) Activity {
 		return NotWoken
 	}
 	return Runnable
+}
+
+// ProcessIdle reports whether every goroutine but the caller is blocked or in a system call, at
+// a moment during the call. It has the restrictions of [ActivityOf].
+func ProcessIdle() bool {
+	runnable, running := schedulerCounts()
+	if runnable > 0 || running > 1 {
+		return false
+	}
+	// Those counts omit the goroutines that wait for the garbage collector.
+	return runtime.NumGoroutine() > maxDumped || len(dumpAfter(Now()).runnable) == 0
+}
+
+func schedulerCounts() (runnable, running uint64) {
+	counts := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}, {Name: "/sched/goroutines/running:goroutines"}}
+	metrics.Read(counts)
+	return counts[0].Value.Uint64(), counts[1].Value.Uint64()
 }
 
 func dumpAfter(after Mark) dump {

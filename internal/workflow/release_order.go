@@ -82,6 +82,7 @@ type releaseOrder struct {
 	waitedAt     time.Time     // when a wait last began or returned
 	spent        time.Duration // on censuses, after the recorded outcomes
 	replaySpent  time.Duration // on censuses before that
+	poolSpent    time.Duration // on waiting in vain for the goroutines of pools
 	abandoned    bool          // a turn exceeded its limit
 	lost         string        // the first reason why the order could not be established
 
@@ -268,7 +269,7 @@ func (o *releaseOrder) await(ctx context.Context, t *turn, count census) error {
 		case quiet < pause:
 			o.unlocked(func() { chansync.Wait(t.wake, pause-quiet) })
 		default:
-			after, pause = o.settleLocked(t, max(after, o.changedMark), count), quiet+min(quiet, time.Second)
+			after, pause = o.settleLocked(ctx, t, max(after, o.changedMark), count), quiet+min(quiet, time.Second)
 		}
 	}
 	return nil
@@ -324,7 +325,7 @@ func (o *releaseOrder) readyLocked(t *turn) bool {
 
 // settleLocked takes a census, and stops waiting for the other goroutines if none is
 // running. It returns the mark of that census.
-func (o *releaseOrder) settleLocked(t *turn, after spawn.Mark, take census) spawn.Mark {
+func (o *releaseOrder) settleLocked(ctx context.Context, t *turn, after spawn.Mark, take census) spawn.Mark {
 	changes := o.changes
 	count, checked := o.countLocked(after, take)
 	if checked && count.Running == 0 && o.changes == changes && o.mayHaveWokenLocked(t, count) {
@@ -332,6 +333,9 @@ func (o *releaseOrder) settleLocked(t *turn, after spawn.Mark, take census) spaw
 		if !idle && o.changes == changes {
 			count, checked = o.countLocked(spawn.Now(), take)
 		}
+	}
+	if count.Running == 0 && o.changes == changes {
+		o.awaitPoolsLocked(ctx, t)
 	}
 	if count.Running > 0 || o.changes != changes {
 		return count.Taken
