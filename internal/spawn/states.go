@@ -73,7 +73,8 @@ func ActivityOf(classify func(name string) (known, ignored bool)) Activity {
 }
 
 // ProcessIdle reports whether every goroutine but the caller is blocked or in a system call, at
-// a moment during the call. It has the restrictions of [ActivityOf].
+// a moment during the call. In a process too large for a dump, a wait for the garbage collector
+// counts as blocked. It has the restrictions of [ActivityOf].
 func ProcessIdle() bool {
 	runnable, running := schedulerCounts()
 	if runnable > 0 || running > 1 {

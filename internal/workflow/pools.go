@@ -36,11 +36,10 @@ func (o *releaseOrder) awaitPoolsLocked(ctx context.Context, t *turn) {
 	if !o.log.overtakes(t.position) || clock.Virtual() {
 		return
 	}
-	changes, spent, allowance := o.changes, o.poolSpent, o.poolAllowance(t)
+	changes, allowance := o.changes, o.poolAllowance(t)-o.poolSpent
 
-	idle := false
-	for pause := firstCensusAfter; !idle && spent < allowance; pause = min(2*pause, maxPoolPause) {
-		start := time.Now()
+	for pause := firstCensusAfter; o.poolWait < allowance; pause = min(2*pause, maxPoolPause) {
+		start, idle := time.Now(), false
 		o.unlocked(func() {
 			runtime.Gosched() // a timer would wake the caller ahead of the runnable goroutines
 			idle = spawn.ProcessIdle()
@@ -48,12 +47,19 @@ func (o *releaseOrder) awaitPoolsLocked(ctx context.Context, t *turn) {
 				chansync.Wait(t.wake, pause)
 			}
 		})
-		if o.changes != changes || ctx.Err() != nil {
+		o.poolWait += min(time.Since(start), maxPoolCharge)
+		if idle || o.changes != changes || ctx.Err() != nil {
 			return
 		}
-		spent += min(time.Since(start), maxPoolCharge)
 	}
-	o.poolSpent = spent
+}
+
+// endPoolWaitLocked is called for each turn. If that overtakes, the wait before it was in vain.
+func (o *releaseOrder) endPoolWaitLocked(overtakes bool) {
+	if overtakes {
+		o.poolSpent += o.poolWait
+	}
+	o.poolWait = 0
 }
 
 func (o *releaseOrder) poolAllowance(t *turn) time.Duration {

@@ -82,7 +82,8 @@ type releaseOrder struct {
 	waitedAt     time.Time     // when a wait last began or returned
 	spent        time.Duration // on censuses, after the recorded outcomes
 	replaySpent  time.Duration // on censuses before that
-	poolSpent    time.Duration // on waiting in vain for the goroutines of pools
+	poolWait     time.Duration // for the goroutines of pools, since the last turn
+	poolSpent    time.Duration // on earlier such waits that were in vain
 	abandoned    bool          // a turn exceeded its limit
 	lost         string        // the first reason why the order could not be established
 
@@ -381,6 +382,7 @@ func (o *releaseOrder) limitLocked(usual time.Duration) time.Duration {
 
 func (o *releaseOrder) releaseLocked(t *turn) error {
 	overtakes := o.log.overtakes(t.position)
+	o.endPoolWaitLocked(overtakes)
 	if err := t.refuse(overtakes && t.position == unlisted); err != nil {
 		return err
 	}

@@ -1,6 +1,8 @@
 package workflow
 
 import (
+	"runtime"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -45,5 +47,34 @@ func TestReleaseOrder_WaitsLongerForRecordedOutcomes(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// This test needs real time. If each call restarted the wait, the reason would be lostBusy.
+func TestReleaseOrder_StopsWaitingForPoolsInBusyProcess(t *testing.T) {
+	id := store.RunID{15: 1}
+	w := &turn{id: id, step: newOutcome(id), refuse: func(bool) error { return nil }}
+	o := &releaseOrder{attempt: new(worker.Execution), began: time.Now(), timeout: time.Second}
+	const missing = 7
+	o.log.init(&store.ReleaseOrder{Outcomes: []uint32{missing, w.key()}})
+	o.enable()
+
+	var wg sync.WaitGroup
+	t.Cleanup(wg.Wait)
+	wg.Go(func() {
+		for calls := time.Tick(20 * time.Millisecond); t.Context().Err() == nil; {
+			select {
+			case <-calls:
+				o.beginCall()
+				o.endCall()
+			default:
+				runtime.Gosched()
+			}
+		}
+	})
+
+	err := o.await(t.Context(), w, func(spawn.Mark) (spawn.Count, bool) { return spawn.Count{}, true })
+	if got := o.lostReason(); err != nil || got != lostOvertaken {
+		t.Errorf("await = %v with reason %q, want %q", err, got, lostOvertaken)
 	}
 }
