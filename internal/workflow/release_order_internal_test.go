@@ -73,7 +73,12 @@ func TestReleaseOrder_StopsWaitingForPoolsInBusyProcess(t *testing.T) {
 		}
 	})
 
-	err := o.await(t.Context(), w, func(spawn.Mark) (spawn.Count, bool) { return spawn.Count{}, true })
+	// The busy goroutine would count as the handler's if its parent waited.
+	result := make(chan error)
+	wg.Go(func() {
+		result <- o.await(t.Context(), w, func(spawn.Mark) (spawn.Count, bool) { return spawn.Count{}, true })
+	})
+	err := <-result
 	if got := o.lostReason(); err != nil || got != lostOvertaken {
 		t.Errorf("await = %v with reason %q, want %q", err, got, lostOvertaken)
 	}
