@@ -45,14 +45,15 @@ runner() {
 test_platform() {
   local test=("$GO" test -exec "$1") status=0
 
-  # The first program starts Wine's services, which keep its output open, and go
-  # test would wait for them. This shell keeps them running until the script exits.
   if [ "$GOOS" = windows ]; then
-    exec 3> >("$1" cmd >/dev/null 2>&1)
-    "$1" wineboot >/dev/null 2>&1 3>&- || {
-      echo 'platforms: Wine is not installed or does not start; see scripts/wine.sh' >&2
+    # This runs alone, because concurrent programs would each create Wine's directory.
+    "$1" wineboot >/dev/null 2>&1 || {
+      echo "platforms: Wine is not installed or does not start; try: $1 wineboot" >&2
       return 1
     }
+    # A program that starts Wine's services leaves its output open, and go test would
+    # wait for them. This shell keeps them running until the script exits.
+    exec 3> >("$1" cmd >/dev/null 2>&1)
   fi
 
   if [ -n "${PACKAGES:-}" ]; then
