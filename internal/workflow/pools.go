@@ -16,7 +16,7 @@ import (
 
 const (
 	// A busy process is never idle, so an attempt waits in vain for at most poolAllowance,
-	// and for at most one part in poolTimeoutShare of its timeout.
+	// and for at most one part in poolTimeoutShare of each time limit that applies to it.
 	poolAllowance    = time.Second
 	poolTimeoutShare = 10
 
@@ -68,8 +68,10 @@ func (o *releaseOrder) poolAllowance(t *turn) time.Duration {
 	if t.mayOvertake && t.position == unlisted {
 		allowance = briefPoolAllowance
 	}
-	if o.timeout > 0 {
-		return min(allowance, o.timeout/poolTimeoutShare)
+	for _, limit := range [...]time.Duration{o.timeout, o.totalTimeout, t.timeLeft} {
+		if limit > 0 {
+			allowance = min(allowance, limit/poolTimeoutShare)
+		}
 	}
 	return allowance
 }

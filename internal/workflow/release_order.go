@@ -64,7 +64,9 @@ type releaseOrder struct {
 	total   uint32      // steps that earlier attempts declared
 	began   time.Time
 	attempt *worker.Execution
-	timeout time.Duration // of the attempt, or 0
+
+	timeout      time.Duration // of the attempt, or 0
+	totalTimeout time.Duration // of the run, or 0
 
 	mu           sync.Mutex
 	log          releaseLog
@@ -100,6 +102,8 @@ type turn struct {
 	// followsLog keeps an unlisted wait behind the listed ones. After a retry, only an
 	// inline step, which a code change may have inserted, can lead to a listed wait.
 	followsLog bool
+	// timeLeft is positive if the caller has set a deadline that it can still meet.
+	timeLeft time.Duration
 	// refuse is called when the turn has come. Its error replaces the outcome.
 	refuse func(overtakes bool) error
 
@@ -116,7 +120,7 @@ type census func(after spawn.Mark) (count spawn.Count, ok bool)
 func (o *releaseOrder) init(run *store.Run, attempt *worker.Execution) {
 	o.attempt, o.began = attempt, time.Now()
 	timeout, _ := run.Timeout()
-	o.timeout = time.Duration(timeout)
+	o.timeout, o.totalTimeout = time.Duration(timeout), time.Duration(run.Spec.EndAfter)
 	o.log.init(run.Waits().Order)
 	if run.Waits().Concurrent {
 		o.total = run.Steps().Added

@@ -50,6 +50,25 @@ func TestReleaseOrder_WaitsLongerForRecordedOutcomes(t *testing.T) {
 	}
 }
 
+func TestReleaseOrder_WaitForPoolsRespectsTimeLimits(t *testing.T) {
+	for name, tc := range map[string]struct{ timeout, totalTimeout, timeLeft, want time.Duration }{
+		"no limit":        {want: time.Second},
+		"long limits":     {timeout: time.Hour, totalTimeout: time.Hour, timeLeft: time.Hour, want: time.Second},
+		"timeout":         {timeout: time.Second, totalTimeout: 2 * time.Second, want: 100 * time.Millisecond},
+		"total timeout":   {timeout: time.Hour, totalTimeout: 2 * time.Second, want: 200 * time.Millisecond},
+		"deadline":        {timeout: time.Hour, timeLeft: 3 * time.Second, want: 300 * time.Millisecond},
+		"passed deadline": {timeLeft: -time.Second, want: time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var o releaseOrder
+			o.init(&store.Run{Spec: &store.Spec{Timeout: int64(tc.timeout), EndAfter: int64(tc.totalTimeout)}}, new(worker.Execution))
+			if got := o.poolAllowance(&turn{timeLeft: tc.timeLeft}); got != tc.want {
+				t.Errorf("poolAllowance = %v, want %v", got, tc.want)
+			}
+		})
+	}
+}
+
 // This test needs real time. If each call restarted the wait, the reason would be lostBusy.
 func TestReleaseOrder_StopsWaitingForPoolsInBusyProcess(t *testing.T) {
 	id := store.RunID{15: 1}

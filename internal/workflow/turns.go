@@ -3,6 +3,7 @@ package workflow
 import (
 	"context"
 	"math"
+	"time"
 
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/spawn"
@@ -41,6 +42,10 @@ func (t *StepTracker) awaitTurn(ctx context.Context, r *store.Run) error {
 		w.id = r.ID
 		w.followsLog = t.history.generation > 0 && r.Step.Kind != store.StepValue
 	}
+	if t.order.enabled.Load() && t.attempt.Bounded(ctx) {
+		deadline, _ := ctx.Deadline()
+		w.timeLeft = time.Until(deadline)
+	}
 	w.refuse = func(overtakes bool) error {
 		switch {
 		case t.goroutines.stopped.Load() && !t.attempt.OnOwnGoroutine():
@@ -51,7 +56,7 @@ func (t *StepTracker) awaitTurn(ctx context.Context, r *store.Run) error {
 		return nil
 	}
 	count := func(after spawn.Mark) (spawn.Count, bool) { return t.goroutines.census(ctx, after) }
-	err := t.order.await(t.attempt.Context(), w, count) //nolint:contextcheck // the caller's deadline must not change the order
+	err := t.order.await(t.attempt.Context(), w, count) //nolint:contextcheck // the caller's deadline must not end the wait for a turn
 	if err != nil {
 		return err
 	}

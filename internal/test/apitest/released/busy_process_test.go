@@ -52,6 +52,30 @@ func TestLongBusyProcess_ReplayMeetsSubsecondTimeout(t *testing.T) {
 	a.wantResult(id, scheduler.Succeeded, "ann")
 }
 
+// A slow machine may miss the deadline in some runs. A pause of a second misses it in all.
+func TestLongBusyProcess_ReplayMeetsHandlersDeadline(t *testing.T) {
+	a := newBusyApp(t)
+	for range 8 {
+		id := a.runUntilApproval(stepsPerEmployee(1, "audit", "rate"))
+		a.deploy(thenPay(func(ctx context.Context) error {
+			ctx, cancel := context.WithTimeout(ctx, 750*time.Millisecond)
+			defer cancel()
+			if err := errors.Join(stepsPerEmployee(1, "rate")(ctx), ctx.Err()); err != nil {
+				return scheduler.Permanent(err)
+			}
+			return nil
+		}))
+		_ = busyApproval.Send(t.Context(), a.Scheduler, id, "ann") // the run may have failed already
+		run, err := a.Await(apitest.Context(t), id)
+		apitest.NoError(t, err)
+		if run.State == scheduler.Succeeded {
+			a.wantResult(id, scheduler.Succeeded, "ann")
+			return
+		}
+	}
+	t.Fatal("no run met the deadline")
+}
+
 // The retry replaces the failures, which leaves gaps in the recorded order.
 func TestLongBusyProcess_RetryNowMeetsTimeout(t *testing.T) {
 	a := newBusyApp(t)
