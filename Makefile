@@ -10,7 +10,7 @@ export GOLANGCI_LINT_CACHE ?= $(CURDIR)/.cache/golangci-lint
 
 # The releases to compare with and to upgrade from, newest first. The first release,
 # 0.1.0, supports neither; its data is tested in internal/test/releasedata.
-BASELINE ?= ccd718cc 4001e350 73b42ea4 3dd86e94 9bc8fd90 ce73d4f1 a098e0ee d5bda56b
+BASELINE ?= d1b01c80 ccd718cc 4001e350 73b42ea4 3dd86e94 9bc8fd90 ce73d4f1 a098e0ee d5bda56b
 RELEASE := $(firstword $(BASELINE))
 
 # Users import the public modules. The others contain tests and tools.

@@ -48,7 +48,7 @@ apply() { kubectl apply -k "$1" --server-side --validate=strict --warnings-as-er
 source ../../scripts/kubernetes-policies.sh
 
 mkdir "$work/previous" "$work/overlay"
-git -C ../.. archive "${PREVIOUS:-ccd718cc}" deploy | tar -x -C "$work/previous"
+git -C ../.. archive "${PREVIOUS:-d1b01c80}" deploy | tar -x -C "$work/previous"
 cp -R .. "$work/deploy"
 
 # Usage: install_in NAMESPACE BASE [NAME_PREFIX]

@@ -23,7 +23,7 @@ const (
 	Level6 = 6 // frozen in release 0.7.0
 	Level7 = 7 // frozen in release 0.8.0
 	Level8 = 8 // frozen in release 0.9.0
-	Level9 = 9
+	Level9 = 9 // frozen in release 0.10.0
 )
 
 // ErrFormatLevel means that a feature requires upgrading all nodes; see [LevelError].

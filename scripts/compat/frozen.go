@@ -47,6 +47,8 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "ccd718cc", path: "store/boltstore/testdata/format8"},
 	{commit: "ccd718cc", path: "store/testdata/format8"},
 	{commit: "ccd718cc", path: "worker/remote/testdata/standby-requests-0.9.0.jsonl"},
+	{commit: "d1b01c80", path: "store/boltstore/testdata/format9"},
+	{commit: "d1b01c80", path: "store/testdata/format9"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/a39920b"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/d5bda56b"},
 	{commit: "58e6269b", path: "internal/test/releasedata/testdata/a098e0ee"},

@@ -19,7 +19,7 @@ var Update = flag.Bool("update", false, "write the golden files")
 // format level" in [docs/releasing.md].
 //
 // [docs/releasing.md]: https://github.com/escapement-go/scheduler/blob/main/docs/releasing.md
-const FrozenLevel = 8
+const FrozenLevel = 9
 
 // UpdatesLevel reports whether the golden files of a format level should be rewritten.
 // Those of a frozen level never are.
