@@ -15,15 +15,16 @@ import (
 // through the log once all members support the next one. The commands, fields
 // and [State.Apply] behavior of a released level never change.
 const (
-	Level1 = 1 // frozen in release 0.2.0
-	Level2 = 2 // frozen in release 0.3.0
-	Level3 = 3 // frozen in release 0.4.0
-	Level4 = 4 // frozen in release 0.5.0
-	Level5 = 5 // frozen in release 0.6.0
-	Level6 = 6 // frozen in release 0.7.0
-	Level7 = 7 // frozen in release 0.8.0
-	Level8 = 8 // frozen in release 0.9.0
-	Level9 = 9 // frozen in release 0.10.0
+	Level1  = 1 // frozen in release 0.2.0
+	Level2  = 2 // frozen in release 0.3.0
+	Level3  = 3 // frozen in release 0.4.0
+	Level4  = 4 // frozen in release 0.5.0
+	Level5  = 5 // frozen in release 0.6.0
+	Level6  = 6 // frozen in release 0.7.0
+	Level7  = 7 // frozen in release 0.8.0
+	Level8  = 8 // frozen in release 0.9.0
+	Level9  = 9 // frozen in release 0.10.0
+	Level10 = 10
 )
 
 // ErrFormatLevel means that a feature requires upgrading all nodes; see [LevelError].

@@ -250,8 +250,8 @@ func checkGoldens(t *testing.T, level int, records map[string]record) {
 	}
 }
 
-func TestFormat9_BatchHasEveryCommand(t *testing.T) {
-	b, err := store.DecodeBatch(goldenFile(t, store.Level9, "batch", nil))
+func TestFormat10_BatchHasEveryCommand(t *testing.T) {
+	b, err := store.DecodeBatch(goldenFile(t, store.Level10, "batch", nil))
 	if err != nil {
 		t.Fatal(err)
 	}

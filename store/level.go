@@ -6,4 +6,4 @@ package store
 // A cluster writes only versions that all its members support. A node stops at a log
 // entry with a newer version or an unknown command, because skipping the entry would
 // make replicas diverge.
-const FormatLevel = Level9
+const FormatLevel = Level10

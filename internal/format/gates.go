@@ -3,7 +3,7 @@ package format
 // Declare each change of format as a constant of type [Gate], whose value is the first level
 // that no release has written. Describe the old and the new behavior in its comment.
 //
-// Level 9 is open. Level 8 is frozen, and a test in package store rejects new gates at a
+// Level 10 is open. Level 9 is frozen, and a test in package store rejects new gates at a
 // frozen level. If store.FormatLevel is frozen, first follow "Opening the next format level"
 // in docs/releasing.md.
 

@@ -9,7 +9,7 @@ import (
 
 // Release is the number of this release. It is a constant because Go's build information
 // has no number in a checkout, or for a commit without a tag.
-const Release = "0.10.0"
+const Release = "0.11.0"
 
 const module = "github.com/escapement-go/scheduler"
 

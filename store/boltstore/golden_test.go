@@ -17,15 +17,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func TestFormat1_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level1) }
-func TestFormat2_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level2) }
-func TestFormat3_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level3) }
-func TestFormat4_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level4) }
-func TestFormat5_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level5) }
-func TestFormat6_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level6) }
-func TestFormat7_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level7) }
-func TestFormat8_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level8) }
-func TestFormat9_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level9) }
+func TestFormat1_DatabaseMatchesGolden(t *testing.T)  { checkGolden(t, store.Level1) }
+func TestFormat2_DatabaseMatchesGolden(t *testing.T)  { checkGolden(t, store.Level2) }
+func TestFormat3_DatabaseMatchesGolden(t *testing.T)  { checkGolden(t, store.Level3) }
+func TestFormat4_DatabaseMatchesGolden(t *testing.T)  { checkGolden(t, store.Level4) }
+func TestFormat5_DatabaseMatchesGolden(t *testing.T)  { checkGolden(t, store.Level5) }
+func TestFormat6_DatabaseMatchesGolden(t *testing.T)  { checkGolden(t, store.Level6) }
+func TestFormat7_DatabaseMatchesGolden(t *testing.T)  { checkGolden(t, store.Level7) }
+func TestFormat8_DatabaseMatchesGolden(t *testing.T)  { checkGolden(t, store.Level8) }
+func TestFormat9_DatabaseMatchesGolden(t *testing.T)  { checkGolden(t, store.Level9) }
+func TestFormat10_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level10) }
 
 // checkGolden opens a state.db with rows of every kind and verifies its content. With
 // -update it first writes the database, unless the level is frozen.

@@ -1,0 +1,34 @@
+package store_test
+
+import (
+	"testing"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// format10Records extends the level-9 records with every field and command that
+// level 10 adds. Commands are appended in the order of their kinds.
+func format10Records() map[string]record {
+	records := format9Records()
+
+	meta := records["meta"].(*store.Meta)
+	meta.Format, meta.Level = store.Level10, store.Level10
+
+	batch := records["batch"].(*store.Batch)
+	batch.Level = store.Level10
+
+	return records
+}
+
+func TestFormat10_RecordsMatchGoldens(t *testing.T) {
+	checkGoldens(t, store.Level10, format10Records())
+}
+
+// A cluster that is held at level 9 must accept everything that release accepted.
+func TestFormat10_KeepsLevel9CommandsAtLevel9(t *testing.T) {
+	for _, c := range format9Records()["batch"].(*store.Batch).Commands {
+		if level, name := c.RequiredLevel(); level > store.Level9 {
+			t.Errorf("kind %d requires level %d for %s", c.Kind, level, name)
+		}
+	}
+}
