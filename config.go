@@ -342,6 +342,7 @@ func (c *schedulerConfig) describe() []bridge.Setting {
 	retention := c.Retention
 	return []bridge.Setting{
 		{Name: "WithApp", Value: formatIf(c.App != "", "%s, generation %d", c.App, c.Generation)},
+		{Name: "WithEdition", Value: c.Edition.String()},
 		{Name: "WithDataDir", Value: c.Dir},
 		{Name: "WithNodeID", Value: c.ID},
 		{Name: "WithCluster", Value: nodes},

@@ -34,7 +34,7 @@
 //
 // To define and run work:
 //
-//   - Start and stop: [New], [WithDataDir], [Scheduler.Run], or [Scheduler.Start]
+//   - Start and stop: [New], [WithEdition], [WithDataDir], [Scheduler.Run], or [Scheduler.Start]
 //     and [Scheduler.Shutdown]
 //   - Tasks: [NewTask] and [WithHandler], [NewJob] and [WithFunc], [WithBatch],
 //     [WithMiddleware], and [Scheduler.Add] to register them after New

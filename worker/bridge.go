@@ -3,6 +3,7 @@ package worker
 import (
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
 )
 
@@ -14,6 +15,7 @@ var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	CopyLog:        (*Execution).copyLog,
 	DiscardReplay:  (*Execution).discardReplay,
 	SharedState:    (*Execution).sharedState,
+	Edition:        func(x *Execution) edition.Edition { return x.pool.edition },
 	Now:            func(x *Execution) time.Time { return time.Unix(0, x.pool.now().wall) },
 
 	AppendItem:       (*Execution).appendItem,
@@ -24,5 +26,6 @@ var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 
 	Activity:    func(pool any) workerbridge.Activity { return pool.(*Pool).activity() },
 	GrowSlots:   func(pool any, n int) { pool.(*Pool).growSlots(n) },
+	SetEdition:  func(pool any, e edition.Edition) { pool.(*Pool).edition = e },
 	SetHandlers: func(pool, handlers any) { pool.(*Pool).setHandlers(handlers.(map[string]Handler)) },
 })

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/internal/runlog"
@@ -39,6 +40,8 @@ type Assignment struct {
 type Pool struct {
 	cfg   Config
 	epoch time.Time // origin of the pool's monotonic clock
+
+	edition edition.Edition // see workerbridge.SetEdition
 
 	wakeTimers chan struct{} // wakes the timer loop
 	closed     chan struct{} // closed when report delivery has stopped

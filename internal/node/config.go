@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/internal/node/replica"
@@ -54,6 +55,9 @@ type Config struct {
 	// The application's name and release number.
 	App        string
 	Generation uint64
+
+	// Edition selects the defaults of this process.
+	Edition edition.Edition
 
 	Registry
 

@@ -172,7 +172,7 @@ func (w *localWorker) open(ctx context.Context) error {
 		return w.permits.yield(ctx, w.replica, r, resume)
 	}
 	cfg.OnCapacity = func(int) { w.reportCapacity() }
-	pool, err := worker.New(cfg)
+	pool, err := w.cfg.NewPool(cfg)
 	if err != nil {
 		return err
 	}

@@ -23,3 +23,6 @@ func NewOfflineView(ctx context.Context, cfg Config, past *storageops.Past) (*No
 
 // PoolConfig returns [Config.Pool] for the node's handlers.
 func (n *Node) PoolConfig() worker.Config { return n.cfg.Pool(n.tel) }
+
+// NewPool returns a worker pool whose attempts follow the node's edition.
+func (n *Node) NewPool(cfg worker.Config) (*worker.Pool, error) { return n.cfg.NewPool(cfg) }

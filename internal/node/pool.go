@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -46,6 +47,16 @@ func (c *Config) Pool(tel *telemetry.Telemetry) worker.Config {
 		Grace:         drainGrace,
 		Observer:      observer,
 	}
+}
+
+// NewPool returns a worker pool whose attempts follow c's edition. cfg is derived from [Config.Pool].
+func (c *Config) NewPool(cfg worker.Config) (*worker.Pool, error) {
+	pool, err := worker.New(cfg)
+	if err != nil {
+		return nil, err
+	}
+	workerbridge.SetEdition(pool, c.Edition)
+	return pool, nil
 }
 
 // Middleware wraps each attempt. next calls the handler.

@@ -60,6 +60,7 @@ var Policies = map[string]Policy{
 	"scheduler.WithConcurrency":         Kept,
 	"scheduler.WithDiskReserve":         Kept,
 	"scheduler.WithDrainTimeout":        Kept,
+	"scheduler.WithEdition":             Kept,
 	"scheduler.WithLabel":               Kept,
 	"scheduler.WithMaxPayload":          Kept,
 	"scheduler.WithNodeID":              Kept,

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -23,6 +24,7 @@ type Operations[E any] struct {
 	CopyLog        func(E, context.Context, *slog.Logger)
 	DiscardReplay  func(E, error)
 	SharedState    func(E, func() any) any
+	Edition        func(E) edition.Edition
 
 	AppendItem       func(E, context.Context, store.StreamItem, []byte) error
 	FlushStreams     func(E, context.Context) error
@@ -33,6 +35,7 @@ type Operations[E any] struct {
 	Activity    func(pool any) Activity
 	GrowSlots   func(pool any, n int)
 	SetHandlers func(pool, handlers any)
+	SetEdition  func(pool any, e edition.Edition)
 }
 
 var (
@@ -40,12 +43,14 @@ var (
 	activity    func(pool any) Activity
 	growSlots   func(pool any, n int)
 	setHandlers func(pool, handlers any)
+	setEdition  func(pool any, e edition.Edition)
 )
 
 // Register installs ops. Package worker calls it once, as "var _ = Register(...)", hence
 // the empty result.
 func Register[E any](ops Operations[E]) struct{} {
 	registered, setHandlers, growSlots, activity = &ops, ops.SetHandlers, ops.GrowSlots, ops.Activity
+	setEdition = ops.SetEdition
 	return struct{}{}
 }
 
@@ -84,6 +89,9 @@ func DiscardReplay[E any](x E, mismatch error) { operations[E]().DiscardReplay(x
 // call creates it.
 func SharedState[E any](x E, create func() any) any { return operations[E]().SharedState(x, create) }
 
+// Follows reports whether rule applies in the process that executes attempt x.
+func Follows[E any](x E, rule edition.Rule) bool { return operations[E]().Edition(x).Has(rule) }
+
 // AppendItem queues a stream item of attempt x. It blocks only while many items are queued.
 // plain is the item's value before the codec.
 func AppendItem[E any](ctx context.Context, x E, item store.StreamItem, plain []byte) error {
@@ -107,6 +115,9 @@ func EndStreamSegment[E any](x E, isNew bool) { operations[E]().EndStreamSegment
 // SetHandlers adds a map[string]worker.Handler to a *worker.Pool that already has handlers.
 // They replace those of the same tasks, except in attempts that have started.
 func SetHandlers(pool, handlers any) { setHandlers(pool, handlers) }
+
+// SetEdition sets the edition of a *worker.Pool that has not been opened.
+func SetEdition(pool any, e edition.Edition) { setEdition(pool, e) }
 
 // An Activity is the work that a pool has in progress.
 type Activity struct {

@@ -49,7 +49,7 @@ func (c *checker) replay(ctx context.Context, run *store.Run, steps []*store.Run
 			finished <- replayResult{outcome: report.Outcome, reason: report.Error, err: err}
 		}
 	}}
-	pool, err := worker.New(cfg)
+	pool, err := c.node.NewPool(cfg)
 	if err != nil {
 		return result, err
 	}

@@ -205,7 +205,7 @@ func (w *workerProcess) start(ctx context.Context) (*worker.Pool, error) {
 		w.closeSession(context.WithoutCancel(ctx))
 		return nil, err
 	}
-	pool, err := worker.New(w.poolConfig(int(limits.MaxPayload)))
+	pool, err := w.opts.NewPool(w.poolConfig(int(limits.MaxPayload)))
 	if err != nil {
 		return nil, err
 	}

@@ -88,6 +88,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/auditfilter", Pure: true},
 		{Path: "internal/health", Pure: true, May: []string{"internal/message"}},
 		{Path: "internal/format", Pure: true},
+		{Path: "internal/edition", Pure: true},
 		{Path: "internal/quota", Pure: true},
 		{Path: "internal/threshold", Pure: true},
 		{Path: "internal/storebridge", Pure: true, May: []string{"internal/schedtable"}},
@@ -282,7 +283,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/setting", "internal/payload", "internal/usage", "internal/timeskip", "internal/sandbox", "internal/attention", "internal/version", "internal/quota", "internal/queuespec", "internal/secret", "internal/redact", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/dial", "internal/dirlock", "internal/disk", "internal/message", "internal/taskinfo"},
+	Everyone: []string{"internal/setting", "internal/payload", "internal/usage", "internal/timeskip", "internal/sandbox", "internal/attention", "internal/version", "internal/quota", "internal/queuespec", "internal/secret", "internal/redact", "internal/load", "internal/auditfilter", "internal/health", "internal/invariant", "internal/format", "internal/edition", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/closed", "internal/dial", "internal/dirlock", "internal/disk", "internal/message", "internal/taskinfo"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},

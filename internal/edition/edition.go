@@ -1,0 +1,72 @@
+// Package edition lists the defaults that a program selects with scheduler.WithEdition.
+//
+// Code asks whether its process has a [Rule], and never compares years. An edition belongs
+// to a process, and governs what that process accepts, declares and executes. The leader's
+// edition decides nothing, so a rule that must outlive its process stores its effect.
+package edition
+
+import (
+	"fmt"
+	"strconv"
+)
+
+// A Rule is one default that an edition changes. Rules are never stored.
+type Rule uint8
+
+// The rules. Each is described in docs/editions.md.
+const (
+	// UnlimitedWorkflowAttempts lifts the attempt limit of a workflow and its task steps,
+	// unless the program chose one.
+	UnlimitedWorkflowAttempts Rule = iota
+
+	// RepeatedWorkGuard makes a replay that would repeat work wait for compatible code.
+	RepeatedWorkGuard
+
+	// DeferredSteps drops the ordinary steps that a handler declares while it exits to be
+	// replayed, and gives deferred cleanup its latest input.
+	DeferredSteps
+
+	// BranchCancelsSteps cancels the task steps that a canceled branch waits for.
+	BranchCancelsSteps
+
+	ruleCount
+)
+
+// introduced holds the first edition that has each rule. A released edition never gains or
+// loses one.
+var introduced = [ruleCount]Edition{
+	UnlimitedWorkflowAttempts: 2027,
+	RepeatedWorkGuard:         2027,
+	DeferredSteps:             2027,
+	BranchCancelsSteps:        2027,
+}
+
+// An Edition is a frozen set of rules, named by a year.
+type Edition uint16
+
+// None is the edition of a program that names none. It has no rules.
+const None Edition = 0
+
+// known lists the editions of this release, oldest first.
+var known = [...]Edition{2027}
+
+// Parse returns the edition of a year, or an error that lists the known ones.
+func Parse(year int) (Edition, error) {
+	for _, e := range known {
+		if int(e) == year {
+			return e, nil
+		}
+	}
+	return None, fmt.Errorf("edition must be one of %v, got %d", known, year)
+}
+
+// Has reports whether r applies under e.
+func (e Edition) Has(r Rule) bool { return e >= introduced[r] }
+
+// String returns the year, or "" for [None].
+func (e Edition) String() string {
+	if e == None {
+		return ""
+	}
+	return strconv.Itoa(int(e))
+}
