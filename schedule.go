@@ -49,8 +49,9 @@ type scheduleBuilder struct {
 // Delays requested with [Snooze] or [RetryAfter] are not shortened.
 //
 // A run that takes the place of a tick gets the schedule's current timeouts, retries, queue,
-// priority, labels and resources, except those that an operator changed on the run. Unless it
-// has steps or a checkpoint, it also gets an input that a declaration has changed.
+// priority, labels and resources, except those that an operator changed on the run. Once it has
+// started, it keeps its input. If a declaration has changed the input, and the run has no steps or
+// checkpoint, its next error cancels it, and the tick gets a new run.
 // [docs/reference/schedules.md] lists the exceptions.
 //
 // A handler that ignores cancellation keeps its worker slot, and is logged as stuck.

@@ -235,6 +235,9 @@ func (h *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 		delay = min(delay, sc.Trigger.Every)
 	}
 	h.reschedule(r, n, rep.Outcome, delay)
+	if !rep.Outcome.abandoned() { // a deploy or a lost worker is not the input's fault
+		h.finalizer.scheduleHandler.yieldToMergedTick(n)
+	}
 }
 
 // recordFailure adds an unsuccessful attempt to n, the updated copy of run r, and returns

@@ -491,6 +491,9 @@ func (h *scheduleCommandHandler) removeFinishedRun(r *Run) {
 			h.advanceLastSuccess(&n, h.nominalTime(&n, r))
 		case Failed:
 			n.Failing = r.More.Failing
+			if n.owesMergedTick(r) {
+				n.queueMergedTick(r)
+			}
 		default: // neither success nor failure
 		}
 

@@ -94,25 +94,36 @@ func (h *scheduleCommandHandler) defaultTimeout(r *Run) int64 {
 // rescheduledOptions are those that a [Reschedule] command can change.
 const rescheduledOptions = ownQueue | ownPriority
 
-// refreshMerged updates the run id, into which a tick of schedule n has merged.
-func (h *scheduleCommandHandler) refreshMerged(n *Schedule, id RunID) {
+// refreshMerged updates the run id, into which the given tick of schedule n has merged.
+func (h *scheduleCommandHandler) refreshMerged(n *Schedule, id RunID, tick int64) {
 	if !format.ScheduleCorrections.Open(h) {
 		return
 	}
 	r := h.runs.LiveRun(id)
-	if next := h.afterMerge(n, r); next != r {
+	next, yields := h.afterMerge(n, r)
+	if yields || r.More.Merged != nil {
+		next = new(next.mutableCopy())
+		next.More.Merged = nil
+	}
+	if yields {
+		next.More.Merged = &MergedTick{At: tick, Since: n.Since}
+	}
+	if next != r {
 		h.finalizer.publishOptions(r, next)
 	}
 }
 
 // afterMerge returns the run r as it is once a tick of sc has merged into it, which is r itself if
-// nothing changes. It does not modify the state.
-func (h *scheduleCommandHandler) afterMerge(sc *Schedule, r *Run) *Run {
+// nothing changes. yields means that r keeps an outdated input, and must give way to that tick at
+// its next error. It does not modify the state.
+func (h *scheduleCommandHandler) afterMerge(sc *Schedule, r *Run) (next *Run, yields bool) {
 	diff := h.compareRun(sc, r)
 	if r.State != Scheduled || diff.otherJob {
-		return r
+		return r, false
 	}
-	takesInput := diff.input && sc.inputDeclaredAfter(r.More.Version) && h.suitsInput(sc, r, diff)
+	correctsInput := diff.input && sc.inputDeclaredAfter(r.More.Version) && h.suitsInput(sc, r, diff)
+	yields = correctsInput && r.hasStarted() && format.StartedRunKeepsInput.Open(h)
+	takesInput := correctsInput && !yields
 	if !r.More.Tracked { // an operator may have moved it
 		diff.options &^= rescheduledOptions
 	}
@@ -121,7 +132,7 @@ func (h *scheduleCommandHandler) afterMerge(sc *Schedule, r *Run) *Run {
 	}
 
 	// One refused option must not hold back the others.
-	next := r
+	next = r
 	for _, group := range [...]uint64{^(ownQueue | deadlineOptions), ownQueue, deadlineOptions} {
 		if diff.options&group == 0 {
 			continue
@@ -132,7 +143,7 @@ func (h *scheduleCommandHandler) afterMerge(sc *Schedule, r *Run) *Run {
 	}
 
 	if next == r && !takesInput {
-		return r
+		return r, yields
 	}
 
 	next = new(next.mutableCopy())
@@ -143,15 +154,14 @@ func (h *scheduleCommandHandler) afterMerge(sc *Schedule, r *Run) *Run {
 	if takesInput || !diff.input {
 		next.More.Version = max(r.More.Version, sc.Version) // a canary's is higher
 	}
-	return next
+	return next, yields
 }
 
-// suitsInput reports whether r could execute the input of sc as a new run would. Steps and a
-// checkpoint are progress on the old input. The key, the metadata, AtMostOnce and the place of
-// execution may each belong to one input.
+// suitsInput reports whether r could execute the input of sc as a new run would. The key, the
+// metadata, AtMostOnce and the place of execution may each belong to one input.
 func (h *scheduleCommandHandler) suitsInput(sc *Schedule, r *Run, diff runDifference) bool {
 	switch {
-	case r.hasSteps(), len(r.checkpoint()) > 0:
+	case r.hasProgress():
 		return false
 	case r.Key != diff.spec.Key, !slices.Equal(r.More.Meta, sc.Meta), diff.spec.AtMostOnce && !r.Spec.AtMostOnce:
 		return false
@@ -161,6 +171,9 @@ func (h *scheduleCommandHandler) suitsInput(sc *Schedule, r *Run, diff runDiffer
 	_, refusal := h.finalizer.withOptions(r, diff.spec, diff.options&^deadlineOptions)
 	return refusal == "" && h.finalizer.checkHolder(r, r) == "" // a site would resume its copy, with the old input
 }
+
+// hasProgress reports whether r has stored a part of the work on its input.
+func (r *Run) hasProgress() bool { return r.hasSteps() || len(r.checkpoint()) > 0 }
 
 const (
 	ownTotalTimeout uint64 = 1 << 5

@@ -378,16 +378,18 @@ func (s *scheduledRunCreator) queueRun(n *Schedule, r *Run, notBefore int64) {
 	n.queueStart(Wait{Kind: WaitManual, Run: r.ID, At: notBefore})
 }
 
+// replacedByLaterRun is the error of a run that was canceled in favor of a later one.
+const replacedByLaterRun = "canceled: a later run of its schedule took its place"
+
 // replaceLive implements [OverlapReplace]: it cancels the active and queued runs of
 // schedule n. It returns false if the new run must wait for the canceled runs' cleanup
 // steps. It modifies n, so the caller must store n afterward.
 func (s *scheduledRunCreator) replaceLive(n *Schedule) (free bool) {
-	const reason = "canceled: a later run of its schedule took its place"
 	var cleaning []RunID
 	for _, id := range n.Live {
 		r := s.runs.LiveRun(id)
 		if r != nil {
-			s.finalizer.cancel(r, reason)
+			s.finalizer.cancel(r, replacedByLaterRun)
 		}
 		atSite := r != nil && r.AtSite()
 		if atSite || s.AtLevel(Level2) && s.finalizer.stepIndex.hasCleanup(id) {
@@ -396,7 +398,7 @@ func (s *scheduledRunCreator) replaceLive(n *Schedule) (free bool) {
 	}
 
 	for s.AtLevel(Level2) && len(n.Waiting) > 0 && n.Waiting[0].Kind == WaitManual {
-		s.finalizer.cancel(s.runs.LiveRun(n.Waiting[0].Run), reason)
+		s.finalizer.cancel(s.runs.LiveRun(n.Waiting[0].Run), replacedByLaterRun)
 		n.Waiting = append([]Wait(nil), n.Waiting[1:]...) // nil if it is empty
 	}
 	n.Live = cleaning

@@ -92,7 +92,7 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 	switch {
 	case status != "" && n.Overlap != OverlapQueue:
 		n.Skips = 0
-		s.scheduleHandler.refreshMerged(n, blocker)
+		s.scheduleHandler.refreshMerged(n, blocker, t.Nominal)
 		tick.Outcome, tick.Run, tick.Reason = TickMerged, blocker, status
 		s.tickRecorder.record(n, tick)
 		return

@@ -10,6 +10,7 @@ import (
 // level 10 adds. Commands are appended in the order of their kinds.
 func format10Records() map[string]record {
 	records := format9Records()
+	records["merged-tick"] = &store.RunMore{Merged: &store.MergedTick{At: 1, Since: 2}}
 
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level10, store.Level10

@@ -145,6 +145,10 @@ type RunMore struct {
 	// a timeout, and Overridden covers every change by an operator.
 	Tracked bool `msg:"tr,omitempty" json:",omitempty"`
 
+	// Merged is set if the last tick that merged into the run has a newly declared input, which
+	// the run did not take because it had started. Level 10.
+	Merged *MergedTick `msg:"mg,omitempty" json:",omitempty"`
+
 	Failing uint32 `msg:"fl,omitempty"` // once final: its schedule's consecutive failures, including this run if it failed
 
 	Trace string `msg:"w,omitempty"` // W3C traceparent of the enqueuing span; see also [TraceSeparator]
@@ -461,4 +465,11 @@ func (m *RunMore) expiredBy(elapsed int64) bool { return m.ExpireAt != 0 && m.Ex
 type RunTick struct {
 	At   int64  `msg:"a"`           // [RunMore].Nominal, or the creation time after a manual start
 	Zone string `msg:"z,omitempty"` // IANA name; "" is UTC
+}
+
+// A MergedTick is a tick that gets a run of its own if the run into which it merged fails again.
+// It is immutable.
+type MergedTick struct {
+	At    int64  `msg:"a"` // nominal time, ns on the trigger's clock
+	Since uint64 `msg:"s"` // [Schedule].Since at that time
 }

@@ -72,7 +72,13 @@ func blockingOlderRun(s *State, sc *Schedule) (run *Run, lasting bool) {
 	case sc.Overlap == OverlapQueue:
 		return r, true
 	}
-	return r, h.compareRun(sc, h.afterMerge(sc, r)).exists()
+
+	next, yields := h.afterMerge(sc, r)
+	diff := h.compareRun(sc, next)
+	if yields { // that takes an attempt, which its old queue or labels may prevent
+		return r, diff.options&(ownQueue|ownRequires) != 0
+	}
+	return r, diff.exists()
 }
 
 func schedulesWithOlderRuns(s *State) iter.Seq[string] {

@@ -440,6 +440,10 @@ const DeclarationRecords Gate = 9
 // a catch-up in progress. Before, a failing run with old options could absorb all later ticks.
 const ScheduleCorrections Gate = 9
 
+// StartedRunKeepsInput cancels a started run at its next error if a tick with a newly declared
+// input has merged into it, and gives that tick a new run. Before, the started run got the input.
+const StartedRunKeepsInput Gate = 10
+
 // OrderedCatchUp queues a tick behind an unpaced catch-up under OverlapQueue. Before, it ran
 // ahead of the remaining missed ticks.
 const OrderedCatchUp Gate = 9

@@ -29,13 +29,11 @@ func TestLongMergedTick_CorrectsRun(t *testing.T) {
 		edit  string
 		right scheduler.Option
 	}{
-		"timeout raised":              {settles("1m", short), "", settles("1m", scheduler.Timeout(time.Hour))},
-		"timeout removed":             {settles("1m", short), "", settles("1m")},
-		"timeout edited":              {settles("1m", short), `{"timeout": "1h"}`, nil},
-		"label edited":                {settles("1m", elsewhere), `{"requires": {"bank": "main"}}`, nil},
-		"resource edited":             {settles("1m", scheduler.Uses("gpu", 1)), `{"uses": null}`, nil},
-		"input":                       {settles("soon"), "", settles("1m")},
-		"input edited, then declared": {settles("soon"), `{"input": "1m"}`, settles("1m")},
+		"timeout raised":  {settles("1m", short), "", settles("1m", scheduler.Timeout(time.Hour))},
+		"timeout removed": {settles("1m", short), "", settles("1m")},
+		"timeout edited":  {settles("1m", short), `{"timeout": "1h"}`, nil},
+		"label edited":    {settles("1m", elsewhere), `{"requires": {"bank": "main"}}`, nil},
+		"resource edited": {settles("1m", scheduler.Uses("gpu", 1)), `{"uses": null}`, nil},
 	} {
 		for _, level := range []uint16{store.Level8, store.Level9} {
 			install(t, fmt.Sprint(name, " from level ", level), func(t *testing.T, in *installation) {
