@@ -301,8 +301,9 @@ func (a *timerQueue) auditAgainst(rebuilt *timerQueue, st *store.State) error {
 // awaitsTrigger reports whether sc may lack a timer because its tick is deferred or its
 // trigger has not been evaluated. A failed evaluation is reported when it occurs.
 func (a *timerQueue) awaitsTrigger(sc *store.Schedule) bool {
+	_, parked := a.startup.parked[sc.Number]
 	return a.triggers.isCustom(sc) || a.triggers.rules[sc.Number].err != nil || len(sc.Waiting) > 0 && sc.Waiting[0].Since != 0 ||
-		a.startup.parked[sc.Number] || slices.ContainsFunc(a.held, func(h deferredTick) bool { return h.schedule == sc.ID })
+		parked || slices.ContainsFunc(a.held, func(h deferredTick) bool { return h.schedule == sc.ID })
 }
 
 // audit checks that dispatch can reach every queued run, unless a closed gate holds it.

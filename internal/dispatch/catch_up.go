@@ -14,7 +14,7 @@ const missedAfter = int64(10 * time.Second)
 // decision determines what to do about a schedule's due ticks. Several ticks can be
 // due at once, as after an outage. The command t runs or skips them all, and is nil
 // if none is due. next is the time of the following tick, or 0 if there is none.
-// queued is the part of their lateness that [tickBurst.delay] explains.
+// queued is the part of their lateness that a [tickBurst] or [declarationHold] explains.
 //
 // The tick at sc.Next is ignored in two cases:
 //   - A calendar excludes it, which the caller indicates by passing excluded.

@@ -72,8 +72,8 @@ type Config struct {
 	// Mint, if set, returns the original run ID of a tick that is being replayed.
 	Mint func(schedule string, nominal int64) store.RunID
 
-	// HoldsForDeclarations, if set, reports whether the missed ticks of declared schedules wait
-	// for [Dispatcher.Declared]. It is called under locks.
+	// HoldsForDeclarations, if set, reports whether ticks wait for [Dispatcher.Declared] once a
+	// declared schedule has missed one. It is called under locks.
 	HoldsForDeclarations func(*store.State) bool
 
 	// MemoryUsage, if set, returns the fraction of the memory limit that would be used if the

@@ -8,47 +8,44 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxDeclarationHold limits how long, in ns, a leader that is slow to start delays missed ticks.
+// maxDeclarationHold limits how long, in ns, a leader that is slow to start delays ticks.
 const maxDeclarationHold = int64(30 * time.Second)
 
 // A declarationHold keeps a node that leads while it is still starting from deciding the missed
 // ticks of declared schedules, because it may be about to declare another catch-up policy.
-// Ticks that are on time do not wait. A process holds ticks at most once.
+//
+// The ticks of all other schedules wait too, or their runs would go first. The timers just stay in
+// their lanes, so the cost does not depend on their number. When it ends, a [tickOrder] sorts
+// them. A process holds ticks at most once.
 type declarationHold struct {
-	since, until int64 // elapsed ns; 0 until a tick is parked
-	over         bool
+	since, until int64 // elapsed ns; 0 before the hold
+	active       bool
+	over         bool // no hold may begin
 
 	// All by schedule number.
-	parked map[uint64]bool            // their timers have fired
 	urgent map[uint64]*store.Schedule // to decide in this entry, by the policy of this definition
 	exempt map[uint64]bool            // were urgent
+	parked map[uint64]deferredTick    // the last due ticks of schedules whose timers were popped
 }
 
-func (h *declarationHold) park(number uint64, elapsed int64) {
-	if h.parked == nil {
-		h.parked, h.urgent, h.exempt = make(map[uint64]bool), make(map[uint64]*store.Schedule), make(map[uint64]bool)
-		h.since, h.until = elapsed, elapsed+maxDeclarationHold
-	}
-	h.parked[number] = true
-}
-
-// delay is like [tickBurst.delay] for the time that the ticks of sc may have been held.
-func (h *declarationHold) delay(sc *store.Schedule, elapsed int64) int64 {
-	if sc.Declared == 0 || h.until == 0 || elapsed > h.until+missedAfter {
+// delay returns how long (ns) ticks were held, for those that would be decided at the given time
+// if they did not wait behind others.
+func (h *declarationHold) delay(elapsed int64) int64 {
+	if h.until == 0 || elapsed > h.until+missedAfter {
 		return 0
 	}
 	return max(min(elapsed, h.until)-h.since, 0)
 }
 
 // Declared tells the dispatcher that the node has stored its declarations. It reports whether
-// missed ticks have waited for that. The next log entry begins to decide them.
+// ticks have waited for that. The next log entry begins to decide them.
 func (d *Dispatcher) Declared() (held bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
 	h := &d.timers.startup
 	h.over = true
-	if len(h.parked) == 0 {
+	if !h.active {
 		return false
 	}
 	h.until = min(h.until, d.cfg.now().elapsed)
@@ -56,53 +53,61 @@ func (d *Dispatcher) Declared() (held bool) {
 	return d.leading
 }
 
-// awaitsDeclarations reports whether sc has missed ticks that must not be decided yet.
-func (a *timerQueue) awaitsDeclarations(e *logEntryBuilder, sc *store.Schedule) bool {
-	if a.startup.over || a.cfg.HoldsForDeclarations == nil || a.startup.exempt[sc.Number] {
-		return false
+// beginHold starts the hold if the node is starting and a declared schedule has missed a tick.
+func (a *timerQueue) beginHold(e *logEntryBuilder) {
+	h := &a.startup
+	if h.over || h.active || a.cfg.HoldsForDeclarations == nil {
+		return
 	}
-	missed := !sc.Paused && sc.Next != 0 && e.on(sc.Trigger.TickClock())-sc.Next > missedAfter
-	return missed && sc.Declared != 0 && a.cfg.HoldsForDeclarations(e.st)
+	if !a.ticks.hasMissedDeclared(e.clockReading) || !a.cfg.HoldsForDeclarations(e.st) {
+		return
+	}
+	*h = declarationHold{
+		since: e.elapsed, until: e.elapsed + maxDeclarationHold, active: true,
+		urgent: make(map[uint64]*store.Schedule), exempt: make(map[uint64]bool), parked: make(map[uint64]deferredTick),
+	}
 }
 
-// catchUpBefore keeps put from replacing a trigger whose missed ticks are held, which could drop
-// them. The put is rejected, the same entry decides the ticks, and the caller sends it again.
+// catchUpBefore keeps put from replacing a trigger whose ticks are held, which could drop them.
+// The put is rejected, the same entry decides the ticks, and the caller sends it again.
 func (a *timerQueue) catchUpBefore(e *logEntryBuilder, put *store.PutSchedule) {
-	if a.startup.over {
+	a.beginHold(e)
+	if !a.startup.active {
 		return
 	}
 	def := &put.Schedule
 	sc := e.st.Schedule(def.ID)
-	if sc == nil || !a.awaitsDeclarations(e, sc) || store.KeepsTick(sc, def) {
+	if sc == nil || !hasDueTick(e, sc) || a.startup.exempt[sc.Number] || store.KeepsTick(sc, def) {
 		return
 	}
 	if ignored := put.Again(sc) || def.App == sc.App && def.Gen < sc.Gen; ignored {
 		return
 	}
+
 	put.Keep = true
-	a.startup.park(sc.Number, e.elapsed)
+	if sc.Declared == 0 && put.Declared == 0 { // no deploy changes it, so it waits only for the order
+		def = sc
+	}
 	a.startup.urgent[sc.Number] = def
 }
 
-// releaseMissed decides the held ticks that a put waits for. Once the hold is over, it sets the
-// timers of the others again.
-func (a *timerQueue) releaseMissed(e *logEntryBuilder) {
+func hasDueTick(e *logEntryBuilder, sc *store.Schedule) bool {
+	return !sc.Paused && sc.Next != 0 && sc.Next <= e.on(sc.Trigger.TickClock())
+}
+
+// updateHold begins the hold, decides the ticks that a put waits for, and ends the hold when its
+// time has come. It reports whether e may decide ticks that were held.
+func (a *timerQueue) updateHold(e *logEntryBuilder) (released bool) {
+	a.beginHold(e)
 	h := &a.startup
-	if len(h.parked) == 0 {
-		return
+	if !h.active {
+		return false
 	}
 
-	for _, number := range slices.Sorted(maps.Keys(h.urgent)) {
-		h.exempt[number] = true
-		if sc := a.armedSchedule(e.st, number); sc != nil {
-			fresh := len(e.fresh)
-			a.decideTick(e, withCatchUpOf(sc, h.urgent[number]))
-			e.fresh = e.fresh[:fresh] // the put can update the run only until it is leased
-		}
-	}
-	clear(h.urgent)
+	released = len(h.urgent) > 0
+	a.decideUrgent(e)
 	if !h.over && e.elapsed < h.until {
-		return
+		return released
 	}
 
 	for _, number := range slices.Sorted(maps.Keys(h.parked)) {
@@ -112,6 +117,64 @@ func (a *timerQueue) releaseMissed(e *logEntryBuilder) {
 		}
 	}
 	*h = declarationHold{since: h.since, until: h.until, over: true}
+	return true
+}
+
+// decideUrgent decides the ticks that a put waits for, and those that must run before them.
+func (a *timerQueue) decideUrgent(e *logEntryBuilder) {
+	h := &a.startup
+	var decided []deferredTick
+	for _, number := range slices.Sorted(maps.Keys(h.urgent)) {
+		h.exempt[number] = true
+		if sc := a.armedSchedule(e.st, number); sc != nil {
+			decided = append(decided, a.lastDueTick(e, sc))
+			a.decideTick(e, withCatchUpOf(sc, h.urgent[number]))
+		}
+	}
+	clear(h.urgent)
+
+	for _, tick := range decided {
+		a.decideBefore(e, e.elapsedAt(tick.clock, tick.due))
+	}
+}
+
+// decideBefore decides the held schedules whose last due tick precedes the given elapsed time.
+// A hold examines one log entry's worth of schedules, so that a put never waits for a burst.
+func (a *timerQueue) decideBefore(e *logEntryBuilder, before int64) {
+	parked := a.startup.parked
+	for q := range a.ticks.all() {
+		until := before - e.elapsed + e.on(q.clock) - 1
+		for len(parked) < maxDecisions.Get() && q.hasDue(until) {
+			t := q.pop()
+			if a.schedules.armed(t.number) != t.due {
+				a.stale-- // the tick was decided or moved
+			} else if sc := numberedSchedule(e.st, t.number); sc != nil {
+				parked[t.number] = a.lastDueTick(e, sc)
+			}
+		}
+	}
+
+	for _, number := range slices.Sorted(maps.Keys(parked)) {
+		tick := parked[number]
+		if e.elapsedAt(tick.clock, tick.due) >= before {
+			continue
+		}
+		if sc := a.armedSchedule(e.st, number); sc != nil && hasDueTick(e, sc) && sc.Next <= tick.due {
+			a.decideTick(e, sc)
+		}
+	}
+}
+
+// lastDueTick returns the latest of sc's due ticks, or the first if only that is known.
+func (a *timerQueue) lastDueTick(e *logEntryBuilder, sc *store.Schedule) deferredTick {
+	tick := deferredTick{sc.Trigger.TickClock(), sc.Next, sc.ID}
+	if a.triggers.isCustom(sc) {
+		return tick
+	}
+	if rule, err := a.triggers.rule(e.st, sc); err == nil {
+		tick.due = rule.Last(sc.Next, e.on(tick.clock))
+	}
+	return tick
 }
 
 // armedSchedule returns a schedule if its next tick is still to be proposed, or else nil.

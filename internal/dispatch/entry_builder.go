@@ -49,6 +49,7 @@ type logEntryBuilder struct {
 
 	decisions int // see maxDecisions
 	fresh     []uncommittedRun
+	tickOrder tickOrder
 }
 
 // An uncommittedRun is a run that will be created or unblocked by the log entry

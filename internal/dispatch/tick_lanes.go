@@ -111,6 +111,17 @@ func (l *tickLanes) all() iter.Seq[*laneQueue] {
 	}
 }
 
+// hasMissedDeclared reports whether the timer of a declared schedule is over missedAfter late.
+func (l *tickLanes) hasMissedDeclared(now clockReading) bool {
+	for q := range l.all() {
+		declared := q.lane == declaredUrgentLane || q.lane == declaredLane
+		if declared && q.hasDue(now.on(q.clock)-missedAfter-1) {
+			return true
+		}
+	}
+	return false
+}
+
 func (l *tickLanes) clearClock(c store.Clock) {
 	for i := range l.queues {
 		l.queues[i][c] = laneQueue{}

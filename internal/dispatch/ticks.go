@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -79,11 +80,6 @@ func (a *timerQueue) tick(e *logEntryBuilder, number uint64, due int64) {
 	}
 	sc := numberedSchedule(e.st, number)
 	if sc == nil || sc.Paused || sc.Next != due {
-		return
-	}
-
-	if a.awaitsDeclarations(e, sc) {
-		a.startup.park(number, e.elapsed)
 		return
 	}
 
@@ -177,8 +173,12 @@ func blameTrigger(t *store.TickCommand) {
 func (a *timerQueue) decideBy(e *logEntryBuilder, rule CompiledTrigger, sc *store.Schedule) {
 	complete := *sc
 	complete.Spec = e.st.RunOptions(sc.Spec, e.elapsed)
-	queued := max(a.burst.delay(e.elapsed), a.startup.delay(sc, e.elapsed))
-	t, next := decision(rule, &complete, e.on(sc.Trigger.TickClock()), queued, a.triggers.excluded(e.st, sc))
+	queued := a.burst.delay(e.elapsed)
+	held := a.startup.delay(e.elapsed - queued)
+	if sc.MaxAge > 0 {
+		complete.MaxAge += min(held, math.MaxInt64-sc.MaxAge)
+	}
+	t, next := decision(rule, &complete, e.on(sc.Trigger.TickClock()), queued+held, a.triggers.excluded(e.st, sc))
 	if t != nil {
 		a.propose(e, sc, complete.Spec, t)
 		return
@@ -204,6 +204,7 @@ func (a *timerQueue) propose(e *logEntryBuilder, sc *store.Schedule, spec *store
 			t.Before = a.triggers.before(e.st, sc, nil, t.Nominal)
 		}
 	}
+	e.tickOrder.add(e, t, sc.Trigger.TickClock(), a.burst.delay(e.elapsed))
 	e.add(store.Command{Kind: store.KindTick, Tick: t})
 	if t.Next-t.Armed >= int64(time.Hour) { // a cached trigger keeps its decoded schedule in memory
 		a.triggers.forget(sc.Number)

@@ -114,7 +114,7 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 		}
 	}
 	for q := range a.ticks.all() {
-		if t, ok := q.next(); ok && !a.burst.holds(q, now.elapsed) {
+		if t, ok := q.next(); ok && !a.holdsLane(q, now.elapsed) {
 			sleep = min(sleep, t-releaseAhead+gather-now.on(q.clock))
 		}
 	}
@@ -127,7 +127,7 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 	for _, h := range a.held {
 		sleep = min(sleep, h.due-now.on(h.clock))
 	}
-	if len(a.startup.parked) > 0 {
+	if a.startup.active {
 		sleep = min(sleep, a.startup.until-now.elapsed)
 	}
 	if a.hold != nil {
@@ -243,7 +243,8 @@ type queuedTickStartTimer struct {
 // decide handles the timers that are due. It moves due runs to the ready queue, and adds
 // commands to e that fire ticks, start runs from schedule backlogs and expire runs.
 func (a *timerQueue) decide(e *logEntryBuilder) {
-	a.releaseMissed(e)
+	fresh := len(e.fresh)
+	released := a.updateHold(e)
 	a.burst.pace(e, a.cfg.Flush)
 	if a.burst.last != 0 && e.elapsed >= a.burst.resumeAt && len(a.throttle.backlogs) == 0 {
 		e.b.Commands = slices.Grow(e.b.Commands, maxDecisions.Get()+1) // commands are large to copy
@@ -252,6 +253,10 @@ func (a *timerQueue) decide(e *logEntryBuilder) {
 	full = a.popTicks(e, len(starts)) || full
 	a.burst.update(e, full || len(a.throttle.backlogs) > 0)
 	a.decideHeld(e)
+	if released || e.tickOrder.matters() {
+		e.tickOrder.sort(e)
+		e.fresh = e.fresh[:fresh] // the ready queue orders these runs, and a put can update them until they are leased
+	}
 
 	// On-time ticks take precedence over catch-up ticks.
 	for _, t := range starts {
@@ -302,7 +307,7 @@ func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []queuedTickStartTime
 // some did not fit. starts is the number of decisions that e will have besides.
 func (a *timerQueue) popTicks(e *logEntryBuilder, starts int) (full bool) {
 	for q := range a.ticks.all() {
-		if a.burst.holds(q, e.elapsed) {
+		if a.holdsLane(q, e.elapsed) {
 			continue
 		}
 		until, limit := e.on(q.clock)+releaseAhead, e.decisions+maxDecisions.Get()
@@ -322,6 +327,11 @@ func (a *timerQueue) popTicks(e *logEntryBuilder, starts int) (full bool) {
 		}
 	}
 	return full
+}
+
+// holdsLane reports whether the ticks in q must wait, even if they are due.
+func (a *timerQueue) holdsLane(q *laneQueue, elapsed int64) bool {
+	return a.startup.active || a.burst.holds(q, elapsed)
 }
 
 // runIsDue moves a run to the ready queue unless its timer is stale.

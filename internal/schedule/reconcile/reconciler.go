@@ -152,7 +152,7 @@ func (r *Reconciler) declareAll(ctx context.Context, defs []*ScheduleDefinition,
 	renamed := r.findRenamedBack(ctx, defs)
 	timeout := triggereval.Timeout
 	var errs []error
-	for _, d := range defs {
+	for _, d := range r.inOrderOfMissedTicks(defs) {
 		attempt := *d
 		attempt.Timeout = timeout
 		attempt.SkipGap = renamed[d.Schedule.ID]
