@@ -29,8 +29,9 @@ const (
 	// continues unordered.
 	maxTurn = 10 * time.Second
 
-	// replayAllowance replaces maxTurn and censusAllowance while recorded outcomes remain.
-	// The run has acted on their order, so a slow machine must not change it.
+	// replayAllowance replaces censusAllowance while recorded outcomes remain. The run has
+	// acted on their order, so a slow machine must not change it. It does not replace maxTurn,
+	// since a goroutine that waits in an iterator or a system call seems to run all the time.
 	replayAllowance = 5 * time.Minute
 )
 
@@ -266,7 +267,7 @@ func (o *releaseOrder) await(ctx context.Context, t *turn, count census) error {
 				case <-ctx.Done():
 				}
 			})
-		case time.Since(o.waitedAt) > o.limitLocked(maxTurn):
+		case time.Since(o.waitedAt) > maxTurn:
 			o.abandoned = true
 			o.loseLocked(lostBusy)
 		case o.calls > 0:
@@ -365,21 +366,21 @@ func (o *releaseOrder) countLocked(after spawn.Mark, take census) (count spawn.C
 	if o.log.replaying() {
 		spent = &o.replaySpent
 	}
-	if *spent < o.limitLocked(censusAllowance)+start.Sub(o.began)/censusShare {
+	if *spent < o.censusAllowanceLocked()+start.Sub(o.began)/censusShare {
 		o.unlocked(func() { count, checked = take(after) })
 		*spent += time.Since(start)
 	}
 	return count, checked
 }
 
-// limitLocked extends a limit to replayAllowance while recorded outcomes remain. It leaves
-// an attempt with a timeout enough time to continue unordered.
-func (o *releaseOrder) limitLocked(usual time.Duration) time.Duration {
+// censusAllowanceLocked returns the time that censuses may take. It leaves an attempt with
+// a timeout enough time to continue unordered.
+func (o *releaseOrder) censusAllowanceLocked() time.Duration {
 	switch {
 	case !o.log.replaying():
-		return usual
+		return censusAllowance
 	case o.timeout > 0:
-		return max(usual, min(replayAllowance, o.timeout/2))
+		return max(censusAllowance, min(replayAllowance, o.timeout/2))
 	}
 	return replayAllowance
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-func TestReleaseOrder_WaitsLongerForRecordedOutcomes(t *testing.T) {
+func TestReleaseOrder_LimitsTurnsAndCensuses(t *testing.T) {
 	for name, tc := range map[string]struct {
 		recorded              bool
 		busy, census, timeout time.Duration
@@ -20,10 +20,9 @@ func TestReleaseOrder_WaitsLongerForRecordedOutcomes(t *testing.T) {
 	}{
 		"busy goroutine":         {busy: time.Minute, want: lostBusy},
 		"slow census":            {busy: time.Minute, census: 6 * time.Second, want: lostUnchecked},
-		"replay, busy goroutine": {recorded: true, busy: time.Minute},
-		"replay, slow census":    {recorded: true, busy: time.Minute, census: 6 * time.Second},
-		"replay, endless loop":   {recorded: true, busy: time.Hour, want: lostBusy},
-		"replay, short timeout":  {recorded: true, busy: time.Minute, timeout: time.Minute, want: lostBusy},
+		"replay, busy goroutine": {recorded: true, busy: 12 * time.Second, want: lostBusy},
+		"replay, slow census":    {recorded: true, busy: 7 * time.Second, census: 6 * time.Second},
+		"replay, short timeout":  {recorded: true, busy: 7 * time.Second, census: 6 * time.Second, timeout: 10 * time.Second, want: lostUnchecked},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
