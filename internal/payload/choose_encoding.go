@@ -1,7 +1,6 @@
 package payload
 
 import (
-	"bytes"
 	"encoding/json"
 	"reflect"
 )
@@ -10,11 +9,13 @@ import (
 // unless the default encoding delivers everything that the marshaler does, and more. A
 // marshaler may omit a secret, for example. What the unmarshaler changes in either case, such
 // as a default that it fills in, does not affect the choice.
+//
+// A type with unexported data always uses its marshaler. Its default encoding is incomplete, so
+// the application cannot have meant that, and it would expose what the marshaler omits.
 func marshalPaired(info *typeInfo, v reflect.Value) ([]byte, error) {
 	custom, err := json.Marshal(addressable(info.typ, v).Addr().Interface())
 	exportsNothing := v.Kind() == reflect.Struct && len(info.members) == 0
-	needsLock := info.sharesLock && info.skippedByValue.required
-	if err != nil || exportsNothing || needsLock {
+	if err != nil || exportsNothing || info.skippedByValue.required {
 		return custom, err
 	}
 
@@ -22,21 +23,11 @@ func marshalPaired(info *typeInfo, v reflect.Value) ([]byte, error) {
 	customDecodes := decodes(custom, fromCustom.Interface())
 	if plain, err := json.Marshal(v.Interface()); err == nil && decodes(plain, fromPlain.Interface()) {
 		a, b := fromPlain.Elem(), fromCustom.Elem()
-		if keepsMore(v, a, b) && (!customDecodes || !keepsMore(v, b, a) && keepsUnexported(info, custom, a, b)) {
+		if keepsMore(v, a, b) && (!customDecodes || !keepsMore(v, b, a)) {
 			return plain, nil
 		}
 	}
 	return custom, nil
-}
-
-// keepsUnexported reports whether plain has the unexported data that the marshaler delivers. A
-// comparison cannot follow such references, so it would take a default for the real value.
-func keepsUnexported(info *typeInfo, custom []byte, plain, fromCustom reflect.Value) bool {
-	if !info.skippedByValue.required {
-		return true
-	}
-	again := reencode(plain)
-	return again != nil && (bytes.Equal(again, custom) || bytes.Equal(again, reencode(fromCustom)))
 }
 
 // reencode returns the JSON of v, or nil. v may be incomplete, so its marshaler may panic.

@@ -95,7 +95,7 @@ func TestMarshal_ChoosesTheEncodingThatDeliversMore(t *testing.T) {
 		"normalized":         {card{"usd", "1234"}, card{"USD", "1234"}},
 		"in a map":           {map[int]card{1: {"", "1234"}}, map[int]card{1: {"EUR", "1234"}}},
 		"beside marshalers":  {sent: order{card{"USD", "1234"}, price{5}, *big.NewInt(7)}},
-		"unexported default": {sent: wallet{"gift", "EUR"}},
+		"unexported default": {wallet{"gift", "EUR"}, wallet{"", "EUR"}},
 		"unexported data":    {wallet{"gift", "USD"}, wallet{"", "USD"}},
 		"unexported pointer": {transfer{"$5", big.NewInt(500)}, transfer{"", big.NewInt(500)}},
 		"rounded time":       {signup{At: at}, signup{Realm: "main", At: at}},
@@ -116,6 +116,41 @@ func TestMarshal_ChoosesTheEncodingThatDeliversMore(t *testing.T) {
 				t.Errorf("%s decodes as %v, %v; want %v", data, got.Elem(), err, tc.want)
 			}
 		})
+	}
+}
+
+// An account's JSON omits its token. Its unexported field is not encoded either.
+type account struct {
+	Name, Token string
+	verified    bool
+}
+
+func (a *account) MarshalJSON() ([]byte, error) { return json.Marshal(object{"name": a.Name}) }
+
+func (a *account) UnmarshalJSON(data []byte) error {
+	type plain account
+	return json.Unmarshal(data, (*plain)(a))
+}
+
+func TestMarshal_UsesMarshalerOfTypeWithUnexportedData(t *testing.T) {
+	secret := account{Name: "ann", Token: "t0k3n"}
+	type checkout struct {
+		Account account
+		Card    card
+	}
+	for name, tc := range map[string]struct {
+		sent any
+		want string
+	}{
+		"empty field":       {secret, `{"name":"ann"}`},
+		"set field":         {account{"ann", "t0k3n", true}, `{"name":"ann"}`},
+		"in a map":          {map[int]account{1: secret}, `{"1":{"name":"ann"}}`},
+		"in an array":       {[1]account{secret}, `[{"name":"ann"}]`},
+		"beside other type": {checkout{secret, card{"USD", "1234"}}, `{"Account":{"name":"ann"},"Card":{"Currency":"USD","PIN":"1234"}}`},
+	} {
+		if data, err := payload.Marshal(tc.sent); err != nil || string(data) != tc.want {
+			t.Errorf("%s: got %s, %v; want %s", name, data, err, tc.want)
+		}
 	}
 }
 

@@ -19,8 +19,7 @@ type typeInfo struct {
 	opaque  bool                 // see isOpaque
 	lossy   bool                 // a value can lose more than invalid UTF-8
 
-	hasLock    bool // in its fields, or in theirs
-	sharesLock bool // through a pointer, so that it also guards what a copy refers to
+	hasLock bool // in its fields, or in theirs
 
 	// The marshalers that encoding/json skips in a value, and in a pointer to one.
 	skippedByValue, skippedByPointer skippedMarshalers
@@ -38,7 +37,7 @@ func infoOf(t reflect.Type) *typeInfo {
 	info := &typeInfo{typ: t, methods: methodsOf(reflect.PointerTo(t)), opaque: isOpaque(t), lossy: isLossy(t, make(map[reflect.Type]bool))}
 	if t.Kind() == reflect.Struct {
 		info.members, _ = inputfields.Members(t)
-		info.findLocks(t, false, make(map[position]bool))
+		info.hasLock = containsLock(t, make(map[reflect.Type]bool))
 	}
 	info.skippedByValue.add(position{t, false}, make(map[position]bool))
 	info.skippedByPointer.add(position{t, true}, make(map[position]bool))
@@ -147,23 +146,20 @@ var lockTypes = []reflect.Type{
 
 func isLock(t reflect.Type) bool { return slices.Contains(lockTypes, pointee(t)) }
 
-// findLocks sets hasLock and sharesLock from the fields of t. shared means that t is behind a
-// pointer.
-func (info *typeInfo) findLocks(t reflect.Type, shared bool, seen map[position]bool) {
-	at := position{t, shared}
-	if t.Kind() != reflect.Struct || seen[at] {
-		return
+// containsLock reports whether t is a struct with a lock in its fields, or in theirs.
+func containsLock(t reflect.Type, seen map[reflect.Type]bool) bool {
+	if t.Kind() != reflect.Struct || seen[t] {
+		return false
 	}
-	seen[at] = true
+	seen[t] = true
 
 	for f := range t.Fields() {
-		behindPointer := shared || f.Type.Kind() == reflect.Pointer
-		if isLock(f.Type) {
-			info.hasLock, info.sharesLock = true, info.sharesLock || behindPointer
-		} else if f.Anonymous || !isOpaque(pointee(f.Type)) {
-			info.findLocks(pointee(f.Type), behindPointer, seen)
+		visible := f.Anonymous || !isOpaque(pointee(f.Type))
+		if isLock(f.Type) || visible && containsLock(pointee(f.Type), seen) {
+			return true
 		}
 	}
+	return false
 }
 
 func pointee(t reflect.Type) reflect.Type {
