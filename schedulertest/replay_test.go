@@ -139,6 +139,7 @@ var recordings = map[string]string{
 	"73b42ea4": "testdata/night-73b42ea4.log",
 	"4001e350": "testdata/night-4001e350.log",
 	"ccd718cc": "testdata/night-ccd718cc.log",
+	"d1b01c80": "testdata/night-d1b01c80.log",
 }
 
 func TestLongReplay_CurrentBuild(t *testing.T) {

@@ -24,7 +24,7 @@ import (
 var releases = map[string]int{
 	"a39920b": 0, "d5bda56b": store.Level1, "a098e0ee": store.Level2, "ce73d4f1": store.Level3,
 	"9bc8fd90": store.Level4, "3dd86e94": store.Level5, "73b42ea4": store.Level6, "4001e350": store.Level7,
-	"ccd718cc": store.Level8,
+	"ccd718cc": store.Level8, "d1b01c80": store.Level9,
 }
 
 var phases = []string{"first", "second"} // before and after the generator's last flush

@@ -24,7 +24,8 @@ ce73d4f1) shared=(snapshot workflow level2 level3) kinds+=(encrypted) ;;
 3dd86e94) shared=(snapshot workflow level2 level3 level4 level5) kinds+=(encrypted hub) ;;
 73b42ea4) shared=(snapshot workflow level2 level3 level4 level5 level6) kinds+=(encrypted hub customers) ;;
 4001e350) shared=(snapshot workflow level2 level3 level4 level5 level6 level7) kinds+=(encrypted hub customers billing) ;;
-*) shared=(snapshot workflow level2 level3 level4 level5 level6 level7 level8) kinds+=(encrypted hub customers billing regions) ;;
+ccd718cc) shared=(snapshot workflow level2 level3 level4 level5 level6 level7 level8) kinds+=(encrypted hub customers billing regions) ;;
+*) shared=(snapshot workflow level2 level3 level4 level5 level6 level7 level8 level9) kinds+=(encrypted hub customers billing regions branches) ;;
 esac
 for name in "${shared[@]}"; do
 	sed 's/^package .*/package main/' "$here/../../${name}_test.go" >"$work/src/generate/shared_$name.go"
