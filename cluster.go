@@ -99,6 +99,7 @@ type Worker struct {
 	Remote     bool      `json:"remote,omitzero"` // true for a remote worker
 	App        string    `json:"app,omitzero"`    // see [WithApp]
 	Generation uint64    `json:"generation,omitzero"`
+	Edition    int       `json:"edition,omitzero"`   // see [WithEdition]; 0 without one, or below format level 10
 	Connected  bool      `json:"connected,omitzero"` // connected to the leader; false if there is no leader
 	Runs       int       `json:"runs,omitzero"`      // leased runs, including prefetched ones
 	Slots      int       `json:"slots"`              // concurrency, excluding the reserve for Critical runs
@@ -161,7 +162,7 @@ func (s *Scheduler) publicWorker(w *node.WorkerInfo) Worker {
 	info := Worker{
 		Node: w.Node, Remote: w.Worker, Connected: w.Attached, Runs: w.Runs, App: w.App, Generation: w.Gen, Slots: int(w.Slots),
 		Tasks: tasks, Stopping: w.Stops, Since: timeFromNanos(w.Opened + wall - elapsed),
-		Health: w.Health, HealthCause: w.HealthCause,
+		Health: w.Health, HealthCause: w.HealthCause, Edition: int(w.Edition),
 	}
 	if w.Site != nil {
 		info.Site = new(SiteStatus)

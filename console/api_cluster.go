@@ -32,7 +32,8 @@ type Node struct {
 	Voter    bool   `json:"voter"`
 	Leader   bool   `json:"leader,omitempty"`
 	Observer bool   `json:"observer,omitempty"`
-	Self     bool   `json:"self,omitempty"` // this node served the request
+	Self     bool   `json:"self,omitempty"`    // this node served the request
+	Edition  int    `json:"edition,omitempty"` // the year given to WithEdition, if any
 
 	Contact     string  `json:"contact,omitempty"`      // time since its last contact with the leader
 	Behind      uint64  `json:"behind,omitempty"`       // log entries not yet applied

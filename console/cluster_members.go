@@ -15,8 +15,9 @@ func clusterMembers(q *apiRequest, sched *scheduler.Scheduler, reports []node.Me
 	nodes, err := sched.Nodes(q.ctx())
 	self := internals.Node(sched).BasicHealth()
 	leader := reportOf(reports, self.Leader)
+	editions := internals.Node(sched).MemberEditions()
 	for _, n := range nodes {
-		row := Node{ID: n.ID, Address: n.Address, Voter: n.Voter, Leader: n.Leader, Observer: n.Observer, Self: n.ID == self.Node}
+		row := Node{ID: n.ID, Address: n.Address, Voter: n.Voter, Leader: n.Leader, Observer: n.Observer, Self: n.ID == self.Node, Edition: editions[n.ID]}
 		for _, m := range leader.Members {
 			if m.ID != n.ID || m.ID == leader.Node {
 				continue

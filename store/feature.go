@@ -151,6 +151,9 @@ var features = append([]versionGatedFeature{
 	{"describing nullable fields", format.NullableFields.Level(), func(c *Command) bool {
 		return c.Defaults.describesNullable() || c.Open != nil && c.Open.Defaults.describesNullable()
 	}},
+	{"recording the edition of a process", format.SessionEditions.Level(), func(c *Command) bool {
+		return c.Defaults.namesEdition() || c.Open != nil && c.Open.Defaults.namesEdition()
+	}},
 	{"auditing a reload", format.CommandInfo.Level(), func(c *Command) bool {
 		return c.Defaults != nil && c.Defaults.Update != nil && c.Defaults.Update.Reload != ""
 	}},

@@ -11,6 +11,8 @@ import (
 func format10Records() map[string]record {
 	records := format9Records()
 	records["merged-tick"] = &store.RunMore{Merged: &store.MergedTick{At: 1, Since: 2}}
+	records["edition-defaults"] = &store.SetDefaults{Session: 1, Edition: 2027}
+	records["edition-session"] = &store.Session{ID: 1, Node: "n", Edition: 2027}
 
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level10, store.Level10

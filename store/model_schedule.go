@@ -575,6 +575,8 @@ type Session struct {
 	Exit *ProcessExit `msg:"ex,omitempty"` // how its process died, if known; level 5
 	Site *SiteBinding `msg:"si,omitempty"` // nil unless the worker is a site; level 5
 
+	Edition uint16 `msg:"ed,omitempty"` // the year of its process's edition, only for display; level 10
+
 	Opened  int64  `msg:"o"`           // ns elapsed
 	Seen    int64  `msg:"s"`           // ns elapsed of its last command
 	Acked   uint64 `msg:"a"`           // results with a lower Seq were discarded

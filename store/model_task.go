@@ -65,6 +65,8 @@ type SetDefaults struct {
 	// Update, if set, also changes the session. It requires format level 4, and is
 	// ignored in an [OpenSession].
 	Update *SessionUpdate `msg:"u,omitempty"`
+
+	Edition uint16 `msg:"ed,omitempty"` // see [Session]; requires format level 10
 }
 
 // A SessionUpdate replaces the tasks of an open session, which keeps its leases.

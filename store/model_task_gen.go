@@ -1378,8 +1378,8 @@ func (z *SessionUpdate) Msgsize() (s int) {
 func (z *SetDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(4)
-	var zb0001Mask uint8 /* 4 bits */
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -1392,6 +1392,10 @@ func (z *SetDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Update == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8
+	}
+	if z.Edition == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x10
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1430,6 +1434,11 @@ func (z *SetDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "ed"
+			o = append(o, 0xa2, 0x65, 0x64)
+			o = msgp.AppendUint16(o, z.Edition)
 		}
 	}
 	return
@@ -1501,6 +1510,12 @@ func (z *SetDefaults) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "ed":
+			z.Edition, bts, err = msgp.ReadUint16Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Edition")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1525,6 +1540,7 @@ func (z *SetDefaults) Msgsize() (s int) {
 	} else {
 		s += z.Update.Msgsize()
 	}
+	s += 3 + msgp.Uint16Size
 	return
 }
 

@@ -57,6 +57,7 @@ func (t *sessionTable) registerDefaults(ses *Session, c *SetDefaults, reload boo
 	if reload {
 		replaced = t.defaults.markedDefaults(ses)
 	}
+	ses.Edition = c.Edition
 	t.defaults.register(ses, c)
 	t.recordValues(ses, replaced)
 	t.comparePlacements(ses, t.defaults.beforeCommand)

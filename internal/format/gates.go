@@ -286,6 +286,10 @@ const HandlerInfo Gate = 7
 // could not see that a field had been a pointer.
 const NullableFields Gate = 8
 
+// SessionEditions stores the edition of each process, for the console and Lint. Before, there
+// were no editions.
+const SessionEditions Gate = 10
+
 // ReplayStartsOver counts how often a workflow's replay has started over. Before, a replay that
 // had lost the recorded order always continued.
 const ReplayStartsOver Gate = 8

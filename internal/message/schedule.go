@@ -67,6 +67,7 @@ const (
 	LintMoreCauses       = "task %q has more problems than those listed"
 	LintBadTrigger       = "cannot evaluate the trigger: %s"
 	LintRejected         = "this schedule definition would be rejected: %s"
+	LintEditionsMixed    = "process %q has had edition %d for over an hour, but %d of its application's processes lack it, such as %q; give all of them the same WithEdition"
 	LintOldGeneration    = "this schedule definition would be ignored: it is from release %d of app %q, but the newer release %d has already defined the schedule (compare their generation numbers)"
 	LintUnchanged        = "this definition would be ignored because the schedule was edited after it was applied: version %d stays active until you change the definition"
 	LintKeptOptions      = "no process declares task %q with the %s that some schedules have kept (%d, such as %q). Unless their workers are only stopped, set them again from your application, or unset those options"

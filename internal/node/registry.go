@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -46,13 +47,13 @@ func (n *Node) setRegistry(r Registry) {
 	}
 }
 
-// SetDefaults returns the command that registers the defaults of c's handlers, or nil if
-// there are none.
+// SetDefaults returns the command that registers the defaults of c's handlers and its
+// edition, or nil if it has neither.
 func (c *Config) SetDefaults() *store.SetDefaults {
-	if len(c.Defaults) == 0 {
+	if len(c.Defaults) == 0 && c.Edition == edition.None {
 		return nil
 	}
-	set := &store.SetDefaults{Started: true}
+	set := &store.SetDefaults{Started: true, Edition: uint16(c.Edition)}
 	for _, task := range slices.Sorted(maps.Keys(c.Defaults)) {
 		set.Tasks = append(set.Tasks, *c.Defaults[task])
 	}

@@ -365,6 +365,9 @@ func (g *Generator) setDefaults(s *store.State) store.Command {
 			set.Tasks[0].Handler.Nullable = []bool{n%2 == 0}
 		}
 	}
+	if s.Meta().Index%3 == 0 && format.SessionEditions.Open(s) {
+		set.Edition = 2027
+	}
 	if g.oneIn(2) {
 		set.Session = g.pickSession()
 		if spec.AtMostOnce {

@@ -213,6 +213,7 @@ export const messagesZh: Record<MessageID, string> = {
   LintPendingRuns: '待执行的运行（至少 {a} 个，例如 {b}）：{C}',
   LintMoreCauses: '任务 {a} 还有未列出的问题',
   LintRejected: '此声明会被拒绝：{a}',
+  LintEditionsMixed: '进程 {a} 使用 {b} 版次已超过一小时，但同一应用仍有 {c} 个进程未使用，例如 {d}；请为所有进程设置相同的 WithEdition',
   LintOldGeneration: '此声明会被忽略：它属于 {b} 的第 {a} 代，而生效的是第 {c} 代',
   LintUnchanged: '此声明会被忽略，因为计划在其应用后被修改过：声明变更之前，版本 {a} 保持生效',
   LintKeptOptions: '部分计划保留的 {b} 已没有任何进程为任务 {a} 声明（共 {c} 个，例如 {d}）。除非其工作进程只是暂时停止，否则请从应用程序重新设置这些计划，或取消设置这些选项',

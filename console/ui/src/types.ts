@@ -576,6 +576,7 @@ export type Node = {
   clock_error?: string;
   clock_offset?: string;
   contact?: string;
+  edition?: number;
   health?: Health;
   id: string;
   leader?: boolean;
@@ -1458,6 +1459,7 @@ export type Words = {
 export type Worker = {
   app?: string;
   connected?: boolean;
+  edition?: number;
   generation?: number;
   health?: number;
   health_cause?: string;

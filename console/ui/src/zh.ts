@@ -114,6 +114,8 @@ export const zh = {
   'View all ({n})': '全部 {n} 个',
   Nodes: '节点',
   Leader: '领导者',
+  Edition: '版次',
+  'edition {year}': '{year} 版次',
   'Leader for': '任期时长',
   Follower: '跟随者',
   'The scheduler is running. No runs yet.': '调度器已启动，暂无运行。',

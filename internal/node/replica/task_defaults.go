@@ -239,8 +239,8 @@ func (r *Replica) CanStoreDefaults(ctx context.Context) (bool, error) {
 	return err == nil, err
 }
 
-// StorableDefaults returns c, without the descriptions of commands and handlers that some
-// node cannot store yet. c may be nil.
+// StorableDefaults returns c, without the edition and the descriptions of commands and
+// handlers that some node cannot store yet. c may be nil.
 func (r *Replica) StorableDefaults(ctx context.Context, c *store.SetDefaults) *store.SetDefaults {
 	closed := r.ClosedDefaultsGates(ctx, c)
 	if len(closed) == 0 {
@@ -248,6 +248,7 @@ func (r *Replica) StorableDefaults(ctx context.Context, c *store.SetDefaults) *s
 	}
 
 	plain := *c
+	plain.Edition = 0 // its gate is the last to open
 	plain.Tasks = slices.Clone(c.Tasks)
 	for i := range plain.Tasks {
 		switch d := &plain.Tasks[i]; {
@@ -255,7 +256,7 @@ func (r *Replica) StorableDefaults(ctx context.Context, c *store.SetDefaults) *s
 			d.Command, d.Handler = nil, nil
 		case closed[0] == format.HandlerInfo:
 			d.Handler = nil
-		case d.Handler != nil:
+		case closed[0] == format.NullableFields && d.Handler != nil:
 			d.Handler = &store.HandlerInfo{Input: d.Handler.Input, Fields: d.Handler.Fields}
 		}
 	}
@@ -265,15 +266,20 @@ func (r *Replica) StorableDefaults(ctx context.Context, c *store.SetDefaults) *s
 // ClosedDefaultsGates returns the gates for which [Replica.StorableDefaults] omits a part
 // of c, lowest first.
 func (r *Replica) ClosedDefaultsGates(ctx context.Context, c *store.SetDefaults) (closed []format.Gate) {
-	check := func(gate format.Gate, needs func(store.TaskDefaults) bool) {
+	if c == nil {
+		return nil
+	}
+	anyTask := func(f func(store.TaskDefaults) bool) bool { return slices.ContainsFunc(c.Tasks, f) }
+	check := func(gate format.Gate, needed bool) {
 		// The write reports any other error.
-		if c != nil && slices.ContainsFunc(c.Tasks, needs) && errors.Is(r.RequireLevel(ctx, gate.Level(), ""), store.ErrFormatLevel) {
+		if needed && errors.Is(r.RequireLevel(ctx, gate.Level(), ""), store.ErrFormatLevel) {
 			closed = append(closed, gate)
 		}
 	}
-	check(format.CommandInfo, func(d store.TaskDefaults) bool { return d.Command != nil })
-	check(format.HandlerInfo, func(d store.TaskDefaults) bool { return d.Handler != nil })
-	check(format.NullableFields, func(d store.TaskDefaults) bool { return d.Handler != nil && len(d.Handler.Nullable) > 0 })
+	check(format.CommandInfo, anyTask(func(d store.TaskDefaults) bool { return d.Command != nil }))
+	check(format.HandlerInfo, anyTask(func(d store.TaskDefaults) bool { return d.Handler != nil }))
+	check(format.NullableFields, anyTask(func(d store.TaskDefaults) bool { return d.Handler != nil && len(d.Handler.Nullable) > 0 }))
+	check(format.SessionEditions, c.Edition != 0)
 	return closed
 }
 

@@ -35,7 +35,7 @@ func (r *Reconciler) lintQueues(proposed *Config, started bool) (found []forecas
 			if tenant, ok := q.OfTenant(); ok {
 				text = fmt.Sprintf(message.LintTenantUndeclared, tenant)
 			}
-			found = append(found, queueFinding(cron.Warning, forecast.RuleForgotten, text))
+			found = append(found, clusterFinding(cron.Warning, forecast.RuleForgotten, text))
 		}
 		found = append(found, lintLimits(&q)...)
 	}
@@ -46,7 +46,7 @@ func (r *Reconciler) lintQueues(proposed *Config, started bool) (found []forecas
 func lintLimits(q *store.Queue) (found []forecast.LintFinding) {
 	report := func(applies bool, severity cron.Severity, format string, settings ...any) {
 		if applies {
-			found = append(found, queueFinding(severity, ruleLimits, fmt.Sprintf(format, append([]any{q.Name}, settings...)...)))
+			found = append(found, clusterFinding(severity, ruleLimits, fmt.Sprintf(format, append([]any{q.Name}, settings...)...)))
 		}
 	}
 
@@ -68,6 +68,7 @@ func starves(rate store.Rate, b store.Breaker) bool {
 	return b.Min > 0 && rate.RoomUntil(0, 0, b.Within) < int(b.Min)
 }
 
-func queueFinding(severity cron.Severity, rule cron.Rule, text string) forecast.LintFinding {
+// clusterFinding returns a finding that belongs to no schedule.
+func clusterFinding(severity cron.Severity, rule cron.Rule, text string) forecast.LintFinding {
 	return forecast.LintFinding{Finding: cron.Finding{Severity: severity, Rule: rule, Text: text}}
 }

@@ -89,6 +89,9 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 	}
 
 	p.Rejected = append(p.Rejected, r.lintQueues(proposed, started)...)
+	if started {
+		p.Rejected = append(p.Rejected, r.lintEditions()...)
+	}
 	describe := r.inputLinter(ctx, proposed, started)
 	p.work, p.History.Exists = newWorkLinter(p.stored, proposed, true), p.exists
 	p.History.Inputs = func(sc *forecast.Schedule) []forecast.LintFinding {

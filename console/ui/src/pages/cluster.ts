@@ -102,7 +102,7 @@ const worker = (w: Worker, before: Worker | undefined) =>
   h(
     'tr',
     { key: w.node + w.since },
-    h('td', link(to('runs', { worker: w.node }), w.node, 'id'), w.app && h('span.faint.small', ` ${w.app}/${w.generation ?? 0}`), w.stopping && [' ', h('span.chip', t('stopping'))], !w.connected && h('span.c-ruby.small', ` ${t('disconnected')}`), workerHealth(w), has(w) && h('div.faint.small', has(w))),
+    h('td', link(to('runs', { worker: w.node }), w.node, 'id'), w.app && h('span.faint.small', ` ${w.app}/${w.generation ?? 0}`), !!w.edition && [' ', h('span.chip', t('edition {year}', { year: String(w.edition) }))], w.stopping && [' ', h('span.chip', t('stopping'))], !w.connected && h('span.c-ruby.small', ` ${t('disconnected')}`), workerHealth(w), has(w) && h('div.faint.small', has(w))),
     h('td.num.nowrap', t('{n} of {m}', { n: num(w.runs ?? 0), m: num(w.slots) })),
     h('td', !names(w) ? h('span.faint', t('none')) : names(w) === names(before) ? h('span.faint', t('same as above')) : h(Tasks, { list: w.tasks ?? [] })),
     h('td.hide-s', when(ms(w.since))),
@@ -164,6 +164,7 @@ function NodeCard({ node: n, cluster: c }: { node: Node; cluster: Answer }) {
         !n.leader && ['Last contact', n.contact ? h('span', { class: silent(n) ? 'c-ruby' : '' }, t('{d} ago', { d: span(goDuration(n.contact)) })) : '–'],
         !!n.contact && ['Log', (n.behind ?? 0) > 200 ? t('{n} entries behind', { n: n.behind! }) : t('Up to date')],
         !!works && ['Slots in use', t('{n} of {m}', { n: num(works.runs ?? 0), m: num(works.slots) })],
+        !!n.edition && ['Edition', String(n.edition)],
         !!n.clock_error && ['Clock accuracy', `± ${span(goDuration(n.clock_error))}`],
       ),
     ),

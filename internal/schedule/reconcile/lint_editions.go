@@ -1,0 +1,62 @@
+package reconcile
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/forecast"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// ruleEdition is the lint rule for an application whose processes have different editions.
+const ruleEdition = "edition"
+
+// editionRollout is how long a deploy that changes the edition may take without a finding.
+const editionRollout = time.Hour
+
+// lintEditions reports each application whose processes have had different editions for
+// longer than [editionRollout]. It names the oldest process that lacks the newest edition.
+func (r *Reconciler) lintEditions() (found []forecast.LintFinding) {
+	_, now := r.node.Replica.Now()
+	byApp := make(map[string][]store.Session)
+	for _, ses := range slices.Collect(node.Walk(r.node, (*store.State).Sessions)) {
+		live := !ses.Ended && !ses.Lost && !ses.Stops
+		if live && time.Duration(now-ses.Opened) > editionRollout && r.canNameEdition(&ses) {
+			byApp[ses.App] = append(byApp[ses.App], ses)
+		}
+	}
+
+	for _, app := range slices.Sorted(maps.Keys(byApp)) {
+		all := byApp[app]
+		slices.SortFunc(all, func(a, b store.Session) int {
+			return cmp.Or(cmp.Compare(b.Edition, a.Edition), cmp.Compare(a.ID, b.ID))
+		})
+		newest := all[0]
+		if i := slices.IndexFunc(all, func(ses store.Session) bool { return ses.Edition != newest.Edition }); i >= 0 {
+			text := fmt.Sprintf(message.LintEditionsMixed, newest.Node, newest.Edition, len(all)-i, all[i].Node)
+			found = append(found, clusterFinding(cron.Warning, ruleEdition, text))
+		}
+	}
+	return found
+}
+
+// canNameEdition reports whether ses belongs to a node or a Go worker. A site is a cluster
+// of its own, which lints itself.
+func (r *Reconciler) canNameEdition(ses *store.Session) (can bool) {
+	if !ses.Worker || ses.Site != nil {
+		return ses.Site == nil
+	}
+	r.node.Replica.View(func(st *store.State) {
+		can = slices.ContainsFunc(ses.Tasks, func(task string) bool {
+			d := st.SessionDefaults(ses, task)
+			return d != nil && d.Handler != nil
+		})
+	})
+	return can
+}
