@@ -67,6 +67,8 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "bd93d3fe", path: "schedulertest/testdata/night-4001e350.log"},
 	{commit: "ac302035", path: "internal/test/releasedata/testdata/ccd718cc"},
 	{commit: "ac302035", path: "schedulertest/testdata/night-ccd718cc.log"},
+	{commit: "e4a41d86", path: "internal/test/releasedata/testdata/d1b01c80"},
+	{commit: "e4a41d86", path: "schedulertest/testdata/night-d1b01c80.log"},
 }
 
 // compareFrozen lists the released test fixtures that are missing or modified in
