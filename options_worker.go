@@ -130,7 +130,9 @@ func WithMiddleware(f func(ctx context.Context, next func(ctx context.Context) e
 //
 // By default, this order keeps at least three quarters of the tenant's slots. On the
 // rest, a backlog may be overtaken by runs of a higher priority or another queue, ticks,
-// started workflows and retries. The backlog can then take a third longer.
+// started workflows and retries. The backlog can then take a third longer, or nearly stop
+// while long runs hold the other slots. Work that already holds a quarter of the slots
+// does not overtake another queue whose Limit is at most half of them.
 //
 // The leader's setting applies, so give it to every node. Remote workers reject it.
 func WithoutOvertaking() Option {

@@ -335,10 +335,16 @@ func (b *lineBranch) pool() *slotPool         { return b.parent.tier.pool }
 func (b *lineBranch) standing() standing {
 	s := b.heaps[0].key
 	s.turn = max(s.since, b.line.lastStart)
-	if at := b.pool().at; at < len(b.line.held) {
-		s.held = b.line.held[at]
-	}
+	s.held = b.line.heldIn(b.pool())
 	return s
+}
+
+// heldIn returns how many slots n holds on the workers of p.
+func (n *line) heldIn(p *slotPool) int {
+	if p.at >= len(n.held) {
+		return 0
+	}
+	return n.held[p.at]
 }
 
 // block implements [runStartBlocker]. It keeps b from overtaking until its line changes, and

@@ -23,6 +23,9 @@ const maxOvertakenSeconds = 5 * 60
 // tenant's slots, rounded down. The rule only ever replaces one start with another, so it
 // leaves no slot empty, and the other three quarters and [maxOvertakenSeconds] prevent starvation.
 //
+// A queue with a low limit cannot use three quarters, so later lines fill them in the regular
+// order. Overtaking would then take the queue's few slots too; see [queueState.shieldedFrom].
+//
 // A tenant's slots are those that it holds, and the one being assigned. Other free slots do
 // not count: they may go to other tenants, and one with a single slot would always overtake.
 //
@@ -30,6 +33,7 @@ const maxOvertakenSeconds = 5 * 60
 //   - Ordering all starts by line breaks programs that rely on a limit of one for their
 //     order, and lets many small lines make an earlier backlog expire.
 //   - Sharing starts instead of slots gives all slots to the line with the longest runs.
+//   - Never overtaking a queue with a low limit makes urgent runs wait behind two such queues.
 //   - A line for every task would end the FIFO order of a queue.
 //   - Replicating which leases overtook is needless; see [overtakingRule.adopt].
 type overtakingRule struct {
@@ -270,7 +274,12 @@ func (c *leaseCandidate) mayOvertake(first *leaseCandidate) bool {
 
 	sharesLimit, sharesWorker := sameQueue && q.Limit > 0, c.needsWorkerOf(first.input.group)
 	ownSlots, _ := c.input.group.slots()
+	shielded := func(lineHolds int, o *occupancy, limit int) bool {
+		return first.input.queue.shieldedFrom(q, lineHolds, min(limit, o.held+max(free, 1)))
+	}
 	switch {
+	case sharesWorker && shielded(own.line.heldIn(other.pool()), &other.pool().occupancy, slots):
+	case t.Limit > 0 && shielded(own.line.leases.held-own.line.yielded, &t.lines.occupancy, int(t.Limit)):
 	case !own.pool().admits(passed, ownSlots):
 	case sharesWorker && !admits(&other.pool().occupancy, slots):
 	case sharesLimit && !admits(&own.line.of.occupancy, int(q.Limit)):
@@ -279,6 +288,14 @@ func (c *leaseCandidate) mayOvertake(first *leaseCandidate) bool {
 		return sharesWorker || sharesLimit || sharesRate || t.Limit > 0
 	}
 	return false
+}
+
+// shieldedFrom reports whether a line of the queue other must not overtake q, given how many of
+// its tenant's slots the line holds. It must not if it already holds a quarter of them, however
+// it got them, and q is limited to half of them or fewer.
+func (q *queueState) shieldedFrom(other *queueState, lineHolds, slots int) bool {
+	lowLimit := q.Limit > 0 && int(q.Limit) <= slots/2
+	return q != other && lowLimit && overtakingDivisor*lineHolds >= slots
 }
 
 // takesTurns reports whether a [rateShare] chooses between the tenants of the run's queue.
@@ -312,7 +329,7 @@ const (
 	tenantRateLimited                    // its tenant has a rate limit
 	tooFewSlots                          // a quarter of its tenant's slots or limit is less than one
 	queueKeepsOrder                      // only the first run of its queue may overtake, and only other queues
-	quarterFull                          // until a run that overtook ends
+	quarterFull                          // until a run that overtook ends, or one of its line; see [queueState.shieldedFrom]
 )
 
 // obstacle returns what keeps l from overtaking other lines of its priority or a lower one. It
@@ -329,6 +346,7 @@ func (o *overtakingRule) obstacle(l *runStartCandidate) overtakingObstacle {
 	}
 
 	var pool, queue occupancy
+	lineHolds := 0
 	for _, s := range t.slotsByPosition() {
 		counts := !s.yielded || s.overtook && s.key == key
 		if counts && l.group.includes(s.session) {
@@ -337,12 +355,15 @@ func (o *overtakingRule) obstacle(l *runStartCandidate) overtakingObstacle {
 		if counts && s.key.queue == q {
 			queue.count(s, +1)
 		}
+		if !s.yielded && s.key == key && l.group.includes(s.session) {
+			lineHolds++
+		}
 	}
-	oldest := queuePosition{since: l.elapsed}
+	oldest, oldestQueue := queuePosition{since: l.elapsed}, q
 	for _, s := range t.shares {
 		competes := len(s.heaps) > 0 && len(s.heaps[0].partition.group.workers) > 0 && !stopped(s.heaps[0].partition.queue.Queue)
 		if competes && s.head().position().compare(oldest) < 0 {
-			oldest = s.head().position()
+			oldest, oldestQueue = s.head().position(), s.heaps[0].partition.queue
 		}
 	}
 
@@ -354,6 +375,8 @@ func (o *overtakingRule) obstacle(l *runStartCandidate) overtakingObstacle {
 	case q.keepsOrder(), q.Limit > 0 && q.permitsFor(queue.held) < overtakingDivisor:
 		return queueKeepsOrder
 	case !pool.admits(oldest, slots), q.Limit > 0 && !queue.admits(oldest, q.permitsFor(queue.held)):
+		return quarterFull
+	case oldestQueue.shieldedFrom(q, lineHolds, slots):
 		return quarterFull
 	}
 	return canOvertake

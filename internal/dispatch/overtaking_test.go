@@ -150,6 +150,37 @@ func TestOvertaking_DoesNotStarveBacklogBesideLongRuns(t *testing.T) {
 	}
 }
 
+// The later line first fills the slots that the limit leaves free.
+func TestOvertaking_LargeLineSparesQueueWithLowLimit(t *testing.T) {
+	for name, c := range map[string]struct {
+		slots, tenantLimit, limit int
+		want                      int // slots of the later line
+	}{
+		"one of four":          {slots: 4, limit: 1, want: 3},
+		"half":                 {slots: 8, limit: 4, want: 4},
+		"over half":            {slots: 8, limit: 5, want: 5},
+		"half of tenant limit": {slots: 32, tenantLimit: 8, limit: 4, want: 4},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newBacklogFixture(t, c.slots, []store.Queue{
+				{Name: "default", Limit: uint32(c.limit)}, {Name: store.TenantQueue(""), Limit: uint32(c.tenantLimit)},
+			})
+			later := w.add(10, queuedIn("later"), classed(store.High))
+			w.finish(6)
+			w.wantOthers(later[:c.want]...)
+		})
+	}
+}
+
+func TestOvertaking_SmallLinePassesQueueWithLowLimit(t *testing.T) {
+	w := newBacklogFixture(t, 8, []store.Queue{{Name: "default", Limit: 4}})
+	later := w.add(10, queuedIn("later"), classed(store.High))
+	w.finish(1)
+	urgent := w.add(3, queuedIn("urgent"), classed(store.High))
+	w.finish(4)
+	w.wantOthers(slices.Concat(later[:4], urgent[:2])...)
+}
+
 func TestOvertaking_Off(t *testing.T) {
 	w := newBacklogFixture(t, 8, nil, withoutOvertaking)
 	urgent := w.add(1, classed(store.High))
