@@ -107,6 +107,8 @@ func (n *Need) covers(other *Need) bool {
 		return byJob || n.Proof != ""
 	case other.Kind != "health", p.Blames(), p.Is(health.WorkflowsPaused): // no other alert states a pause's deadline
 		return false
+	case p.Is(health.SchedulesStranded): // it always comes with "no worker", which lacks the remedy
+		return false
 	}
 	return !byJob && n.Kind != "health" && other.Level == "warn"
 }

@@ -186,13 +186,21 @@ func TestScope_ShowsOwnBacklogBehindAnotherTenant(t *testing.T) {
 	})
 }
 
-func TestLongHealth_WarnsOfManyQueues(t *testing.T) {
+func TestLongHealth_NoticesManyQueues(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
+		severity := func() string {
+			for _, p := range w.s.Health(w.T.Context()).Problems {
+				if p.Kind == "many_queues" {
+					return p.Severity
+				}
+			}
+			return ""
+		}
 		missing := 10_000 - len(apitest.Stats(w.T, w.s).Queues)
 		enqueueStranded(w.T, w.s, 1, missing)
-		apitest.WantEqual(w.T, "warning at 9,999", slices.Contains(problemsOf(w.T, w.s), "many_queues "), false)
+		apitest.WantEqual(w.T, "severity at 9,999", severity(), "")
 		enqueueStranded(w.T, w.s, 0, 1)
-		apitest.WantEqual(w.T, "warning at 10,000", slices.Contains(problemsOf(w.T, w.s), "many_queues "), true)
+		apitest.WantEqual(w.T, "severity at 10,000", severity(), "info")
 	})
 }
 

@@ -122,6 +122,16 @@ func (d *diagnosticsCollector) describeUnschedulable() (problems []health.Proble
 	return health.Summarize(problems, health.MoreUnschedulableTasks)
 }
 
+// UnschedulableTasks returns the tasks with a due run that no live worker can execute. It is
+// empty on a follower, and may scan the ready queue.
+func (n *Node) UnschedulableTasks() map[string]bool {
+	tasks := make(map[string]bool)
+	for _, group := range n.dispatch.Unschedulable() {
+		tasks[group.Task] = true
+	}
+	return tasks
+}
+
 // logUnschedulable logs unschedulable runs once workers have had time to connect,
 // and then hourly. Such runs, as after renaming a task, never fail and would go unnoticed.
 func (d *diagnosticsCollector) logUnschedulable(ctx context.Context) {

@@ -19,8 +19,8 @@ const (
 )
 
 // StuckOlderRun returns the run that blocks sc, if it has an earlier definition and is failing or
-// not starting. A healthy run that merely outlasts an edit does not count. lasting means that a
-// tick would not correct the run.
+// not starting. A run that is executing does not count, since it may merely outlast an edit.
+// lasting means that a tick would not correct the run.
 func StuckOlderRun(st *store.State, sc *store.Schedule, wall, elapsed int64) (run *store.Run, lasting bool) {
 	run, lasting = storeops.Table.OlderRun(st, sc)
 	if run == nil {
@@ -28,7 +28,7 @@ func StuckOlderRun(st *store.State, sc *store.Schedule, wall, elapsed int64) (ru
 	}
 	active := cmp.Or(st.BlockingStep(run.ID), run)
 	overdue := active.Phase(wall-olderRunPatience, elapsed-olderRunPatience) == store.Ready && st.PausedBy(active) == nil
-	if active.Failures == 0 && !overdue {
+	if active.State == store.Running || active.Failures == 0 && !overdue {
 		return nil, false
 	}
 	return run, lasting

@@ -100,6 +100,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'input_undecodable': 'InputUndecodable',
   'task_unschedulable': 'TaskUnschedulable',
   'schedules_stranded': 'SchedulesStranded',
+  'schedules_stranded/idle': 'SchedulesStranded',
   'task_crashing': 'TaskCrashing',
   'task_awaits_voter': 'TaskAwaitsVoter',
   'task_quarantined': 'TaskQuarantined',

@@ -31,8 +31,8 @@ const (
 type placementMonitor struct {
 	mu       sync.Mutex
 	scanning bool
-	last     *placementScan  // the latest finished one, or nil
-	reported map[string]bool // by task
+	last     *placementScan        // the latest finished one, or nil
+	reported map[string]driftGroup // by task
 }
 
 // A placementScan is one pass over the schedules of the tasks that vary.
@@ -67,7 +67,24 @@ func (r *Reconciler) placementProblems() []health.Problem {
 			m.finish(scan)
 		}
 	}
-	return m.problems(scan)
+	return r.describeStranded(m.stranded(scan))
+}
+
+// describeStranded returns a problem for each task. It is only a notice until a run waits for
+// a worker, because a region may have scaled to zero between its ticks.
+func (r *Reconciler) describeStranded(byTask map[string]driftGroup) (found []health.Problem) {
+	if len(byTask) == 0 {
+		return nil
+	}
+	waiting := r.node.UnschedulableTasks()
+	for _, name := range slices.Sorted(maps.Keys(byTask)) {
+		g, kind := byTask[name], health.SchedulesStrandedIdle
+		if waiting[name] {
+			kind = health.SchedulesStranded
+		}
+		found = append(found, kind.New(name, name, listOptions(g.options), g.schedules, g.example, name))
+	}
+	return found
 }
 
 // begin reports whether scan is due. If so, the caller must call finish.
@@ -87,27 +104,27 @@ func (m *placementMonitor) finish(scan *placementScan) {
 	m.scanning, m.last = false, scan
 }
 
-// problems returns the last findings for the tasks of current, which need not have run.
-func (m *placementMonitor) problems(current *placementScan) (found []health.Problem) {
+// stranded returns the last findings for the tasks of current, which need not have run. The
+// result must not be modified.
+func (m *placementMonitor) stranded(current *placementScan) map[string]driftGroup {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.last == nil {
 		return nil
 	}
 
-	reported := make(map[string]bool)
-	for _, name := range slices.Sorted(maps.Keys(m.last.byTask)) {
-		g, task := m.last.byTask[name].stranded, current.byTask[name]
-		if g.schedules == 0 || task == nil {
+	reported := make(map[string]driftGroup)
+	for name, scanned := range m.last.byTask {
+		task := current.byTask[name]
+		if scanned.stranded.schedules == 0 || task == nil {
 			continue
 		}
-		if m.reported[name] || !task.settling && current.key == m.last.key {
-			reported[name] = true
-			found = append(found, health.SchedulesStranded.New(name, name, listOptions(g.options), g.schedules, g.example, name))
+		if _, ongoing := m.reported[name]; ongoing || !task.settling && current.key == m.last.key {
+			reported[name] = scanned.stranded
 		}
 	}
 	m.reported = reported
-	return found
+	return reported
 }
 
 func (r *Reconciler) newPlacementScan(now int64) *placementScan {

@@ -233,6 +233,38 @@ func TestHealth_NoticesChangesOfStrandedSchedules(t *testing.T) {
 	})
 }
 
+func TestHealth_WarnsOfStrandedSchedulesOnlyWhileARunWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t)
+		wantSeverities := func(want ...string) {
+			t.Helper()
+			var got []string
+			for _, p := range s.Health(t.Context()).Problems {
+				if p.Kind == "schedules_stranded" {
+					got = append(got, p.Severity)
+				}
+			}
+			apitest.WantLines(t, "severities", got, want...)
+		}
+		start := workerPools(t, s)
+		stop := start(handlerIn("eu"), scheduler.WithLabel("region", "eu"))
+		setOutcome(t, s, "a", callIn("eu"))
+		start(handlerIn("us"), scheduler.WithLabel("region", "us"))
+		stop()
+		time.Sleep(3 * time.Minute)
+		wantSeverities("info")
+
+		run, err := s.RunNow(t.Context(), "a")
+		apitest.NoError(t, err)
+		time.Sleep(time.Second)
+		wantSeverities("warning")
+
+		apitest.NoError(t, s.Cancel(t.Context(), run))
+		time.Sleep(time.Second)
+		wantSeverities("info")
+	})
+}
+
 func TestLongHealth_CountsManyStrandedSchedules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t)

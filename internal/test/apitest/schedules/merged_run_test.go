@@ -1,10 +1,13 @@
 package schedules_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -181,6 +184,30 @@ func TestLongOlderRun_IsNamedForStuckStep(t *testing.T) {
 		in.wantLogged("older_run", true)
 		in.until(21)
 		apitest.WantEqual(t, "named", strings.Contains(in.olderRuns(), in.schedule().Live[0].String()), true)
+	})
+}
+
+func TestOlderRun_IsNotNamedWhileItsRetryExecutes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		rebuild := scheduler.NewJob[any]("rebuild")
+		in := &installation{t: t}
+		in.Scheduler = apitest.Start(t, scheduler.WithFunc(rebuild, func(ctx context.Context, _ any) error {
+			if scheduler.Current(ctx).Attempt() == 1 {
+				return errors.New("unavailable")
+			}
+			time.Sleep(15 * time.Minute)
+			return nil
+		}))
+		for _, timeout := range []time.Duration{time.Hour, 2 * time.Hour} {
+			apitest.NoError(t, in.Schedule(t.Context(), "settle", tenMinutely, rebuild.With(nil, scheduler.Timeout(timeout))))
+			time.Sleep(11 * time.Minute)
+		}
+
+		run := in.schedule().Live[0]
+		apitest.WantState(t, in.Scheduler, run, scheduler.Running)
+		apitest.WantEqual(t, "health", in.olderRuns(), "")
+		time.Sleep(5 * time.Minute)
+		apitest.WantState(t, in.Scheduler, run, scheduler.Succeeded)
 	})
 }
 
