@@ -137,5 +137,5 @@ func (h *scheduleCommandHandler) publishCorrected(r, next *Run) {
 			next.Due = max(next.Due, r.Due+1)
 		}
 	}
-	h.runs.publish(r, next, EventRescheduled)
+	h.runs.publishMoved(r, next)
 }

@@ -36,7 +36,7 @@ func (h *scheduleCommandHandler) refreshUnstarted(old, n *Schedule) {
 		if !sameRequirements(next.Spec, r.Spec) {
 			next.Due = max(next.Due, h.after(maxLeaseLead)+1)
 		}
-		h.runs.publish(r, &next, EventRescheduled)
+		h.runs.publishMoved(r, &next)
 	}
 }
 

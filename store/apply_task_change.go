@@ -134,7 +134,7 @@ func (h *scheduleCommandHandler) followTaskChange(r *Run, sc *Schedule) {
 	if !sameRequirements(next.Spec, r.Spec) {
 		next.Due = max(next.Due, h.now(r.Clock)+maxLeaseLead+1)
 	}
-	h.runs.publish(r, &next, EventRescheduled)
+	h.runs.publishMoved(r, &next)
 }
 
 // hasOptions ignores the zone, which belongs to the tick of the scheduled run r.

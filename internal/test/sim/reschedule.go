@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -79,6 +80,12 @@ func (c *workloadClient) reschedule(ctx context.Context, id scheduler.RunID) {
 	})
 }
 
+// followsSchedule reports whether the change of r came from its schedule instead of commands.
+func followsSchedule(r *store.Run, commands []store.Command) bool {
+	requested := slices.ContainsFunc(commands, func(c store.Command) bool { return c.Reschedule != nil && c.Reschedule.ID == r.ID })
+	return r.More != nil && r.More.Schedule != "" && !requested
+}
+
 // checkReschedules verifies that each acknowledged Reschedule call took effect exactly
 // once and changed only the requested fields, and that a rejected one had no effect.
 // The other checkers verify that the run then obeys its new due time and queue.
@@ -89,7 +96,7 @@ func checkReschedules(s *Trace) (b Violations) {
 		a := &s.Applied[i]
 		var moves []*store.Event
 		for j := range a.Events {
-			if e := &a.Events[j]; e.Previous != nil && e.Run.DebounceState() == nil {
+			if e := &a.Events[j]; e.Previous != nil && e.Run.DebounceState() == nil && !followsSchedule(e.Run, a.Batch.Commands) {
 				moves = append(moves, e)
 			}
 		}

@@ -184,6 +184,7 @@ func TestFollowTask_FreesStrandedSchedules(t *testing.T) {
 		wantRegion(t, s, "own", "old")
 		time.Sleep(time.Minute)
 		apitest.WantState(t, s, pending, scheduler.Succeeded)
+		apitest.WantLines(t, "problems after the run", s.Health(t.Context()).Reasons)
 
 		start(handlerIn("other"))
 		wantPlaced(t, s, "new", "a", "steps")
