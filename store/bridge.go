@@ -9,6 +9,7 @@ import (
 var _ = storebridge.Register(&storebridge.StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQuery, ScheduleRef]{
 	CheckRunChange: checkRunChange,
 	PendingVariety: func(s *State) storebridge.Variety { return s.queueTable.variety.Variety },
+	CrowdedHours:   crowdedHours,
 	UnknownOutcomes: func(s *State, sample int) []storebridge.UnknownOutcomeGroup {
 		return s.unknownOutcomes.summarize(sample)
 	},

@@ -14,9 +14,16 @@ const varietySampling = 64
 type varietyCounter struct {
 	storebridge.Variety
 	groups, requirements, keys hashSample
+	hours                      dueHourCounter
 
-	last                        *Spec // the hashes are of this spec
-	groupHash, requirementsHash uint64
+	last   *Spec
+	hashes specHashes // of last
+}
+
+// specHashes identifies the values that a spec adds to a variety.
+type specHashes struct {
+	tenant, queue, group uint64
+	requirements         uint64 // 0 if there are none
 }
 
 // A hashSample counts the runs for one in varietySampling hashes.
@@ -55,21 +62,37 @@ func (v *varietyCounter) count(r *Run, queue *queueState, tenantRuns, n int) {
 	if r.Spec != v.last {
 		v.hash(r.Spec)
 	}
-	groups, _ := v.groups.count(v.groupHash, n)
+	groups, _ := v.groups.count(v.hashes.group, n)
 	v.Groups += groups
-	if v.requirementsHash != 0 {
-		requirements, _ := v.requirements.count(v.requirementsHash, n)
+	if v.hashes.requirements != 0 {
+		requirements, _ := v.requirements.count(v.hashes.requirements, n)
 		v.Requirements += requirements
 	}
 
 	if r.Key == "" {
+		v.hours.count(r, queue, &v.hashes, 0, n)
 		return
 	}
-	keys, repeated := v.keys.count(combineHash(v.groupHash, r.Key), n)
+	keyHash := combineHash(v.hashes.group, r.Key)
+	v.hours.count(r, queue, &v.hashes, keyHash, n)
+	keys, repeated := v.keys.count(keyHash, n)
 	v.countKeys(queue, -1)
 	queue.pendingKeys += int32(keys)
 	queue.repeatedKeys += int32(repeated)
 	v.countKeys(queue, +1)
+}
+
+// configure gives q new settings, which decide whether its keys count.
+func (v *varietyCounter) configure(q *queueState, settings Queue) {
+	switch was, is := q.Keyed(), settings.Keyed(); {
+	case is && !was:
+		v.hours.countKeys(q, +1)
+	case was && !is:
+		v.hours.countKeys(q, -1)
+	}
+	v.countKeys(q, -1)
+	q.Queue = settings
+	v.countKeys(q, +1)
 }
 
 // countKeys adds (n = +1) or removes (n = -1) the keys of q, if its settings make them matter.
@@ -88,11 +111,16 @@ func (v *varietyCounter) hash(spec *Spec) {
 	for _, u := range spec.Uses {
 		h = combineHash(h+uint64(u.N), u.Name)
 	}
-	v.last, v.requirementsHash = spec, h
-	v.groupHash = combineHash(combineHash(combineHash(h+uint64(spec.Within), spec.Queue), spec.Task), spec.Tenant)
+	group := combineHash(combineHash(combineHash(h+uint64(spec.Within), spec.Queue), spec.Task), spec.Tenant)
+	v.last, v.hashes = spec, specHashes{
+		tenant: combineHash(1, spec.Tenant), queue: combineHash(2, spec.Queue), // the seeds keep equal names apart
+		group: group, requirements: h,
+	}
 }
 
-func combineHash(h uint64, s string) uint64 {
-	h = (h ^ xxhash.Sum64String(s)) * 0x9e3779b97f4a7c15
+func combineHash(h uint64, s string) uint64 { return mixHash(h ^ xxhash.Sum64String(s)) }
+
+func mixHash(h uint64) uint64 {
+	h *= 0x9e3779b97f4a7c15
 	return h ^ h>>32
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
 // queueTable holds the configuration and run counts of queues and tenants. Every
@@ -69,7 +70,8 @@ type queueState struct {
 	admission   AdmissionCounts
 	trippedKeys map[KeyID]Shut // see [Queue].KeyBreaker
 
-	pendingKeys, repeatedKeys int32 // see [varietyCounter]
+	pendingKeys, repeatedKeys int32                             // see [varietyCounter]
+	keysByHour                map[storebridge.DueHour]keyCounts // see [dueHourCounter]
 }
 
 // concurrencyPermitWaiter is a leased run that is waiting to reacquire its concurrency permit.
@@ -345,9 +347,7 @@ func (t *queueTable) affectedLimiters(q *queueState, shared bool) iter.Seq[KeyID
 func (t *queueTable) setConfig(current *queueState, rec Queue) {
 	t.unconfigured[current.Name] = current // it may have been reset
 	t.configureAdmission(current, &rec)
-	t.variety.countKeys(current, -1)
-	current.Queue = rec
-	t.variety.countKeys(current, +1)
+	t.variety.configure(current, rec)
 	t.revision++
 	t.hasDefaults = t.hasDefaults || current == t.defaultTenant
 	t.hasQuotas = t.hasQuotas || rec.MaxWaiting > 0 || rec.MaxSchedules > 0 || rec.Calls.N > 0 || rec.limitsResources()

@@ -3,6 +3,7 @@ package store_test
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -31,6 +32,10 @@ func TestEviction_KeepsOptionsOfRareTenants(t *testing.T) {
 		t.Errorf("variety = %+v, want %d tenants, 2 queues and some groups", v, runs)
 	}
 
+	if hours := maps.Collect(storeops.Table.CrowdedHours(r.State)); len(hours) != 1 {
+		t.Errorf("crowded hours = %+v, want one", hours)
+	}
+
 	waiting := 0
 	for tenant := range r.AllTenants() {
 		waiting += tenant.Waiting
@@ -51,5 +56,8 @@ func TestEviction_KeepsOptionsOfRareTenants(t *testing.T) {
 	}
 	if v := storeops.Table.PendingVariety(r.State); v != (storebridge.Variety{}) {
 		t.Errorf("variety without runs = %+v", v)
+	}
+	if hours := maps.Collect(storeops.Table.CrowdedHours(r.State)); len(hours) > 0 {
+		t.Errorf("crowded hours without runs = %+v", hours)
 	}
 }

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"github.com/escapement-go/scheduler/internal/storebridge"
 	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -25,12 +26,23 @@ func (d *Dispatcher) MemoryWhenDue(st *store.State) uint64 {
 }
 
 func (d *Dispatcher) memoryWhenDueLocked(st *store.State) uint64 {
-	pending := storeops.Table.PendingVariety(st)
-	missing := func(needed, present int) uint64 { return uint64(max(needed-present, 0)) }
-	return tenantBytes*missing(pending.Tenants, len(d.fair.tenants)) +
-		queueBytes*missing(pending.Queues, len(d.limits.queues)) +
-		lineBytes*missing(pending.Queues, d.ready.partitions.len()) +
-		partitionBytes*missing(pending.Groups, d.ready.partitions.len()) +
-		requirementsBytes*missing(pending.Requirements, len(d.index.interned)) +
-		keyBytes*missing(pending.Keys, d.limits.keys.Len())
+	return memoryOf(storeops.Table.PendingVariety(st), d.readyCountsLocked())
+}
+
+// readyCounts counts what the ready queue has already created.
+type readyCounts struct{ tenants, queues, partitions, requirements, keys int }
+
+func (d *Dispatcher) readyCountsLocked() readyCounts {
+	return readyCounts{len(d.fair.tenants), len(d.limits.queues), d.ready.partitions.len(), len(d.index.interned), d.limits.keys.Len()}
+}
+
+// memoryOf returns the bytes that due runs of the given variety need beyond what is present.
+func memoryOf(due storebridge.Variety, present readyCounts) uint64 {
+	missing := func(needed, has int) uint64 { return uint64(max(needed-has, 0)) }
+	return tenantBytes*missing(due.Tenants, present.tenants) +
+		queueBytes*missing(due.Queues, present.queues) +
+		lineBytes*missing(due.Queues, present.partitions) +
+		partitionBytes*missing(due.Groups, present.partitions) +
+		requirementsBytes*missing(due.Requirements, present.requirements) +
+		keyBytes*missing(due.Keys, present.keys)
 }

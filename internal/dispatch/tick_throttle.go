@@ -109,7 +109,8 @@ func (d *Dispatcher) ticksExhaustMemoryLocked(e *logEntryBuilder) bool {
 		return false
 	}
 
-	growth := d.memoryWhenDueLocked(e.st)
+	forecast := d.memoryByHourLocked(e.st, e.clockReading, 1) // the next hour may be about to begin
+	growth := forecast.peak()
 	usageWith := func(ticks int) float64 { return d.cfg.MemoryUsage(growth + uint64(ticks)*tickRunBytes) }
 	used := usageWith(0)
 	if used < throttledMemory || usageWith(due) < exhaustedMemory {

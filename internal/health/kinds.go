@@ -48,9 +48,11 @@ var (
 	LogCorrupt      = define("log_corrupt", Warning, Self, message.LogCorrupt)
 	SheddingLow     = define("overloaded/low", Warning, Self, message.SheddingLow)
 	SheddingAll     = define("overloaded/all", Warning, Self, message.SheddingAll)
+	SheddingHour    = define("overloaded/hour", Warning, Self, message.SheddingHour)
+	MemoryForecast  = define("memory_forecast", Info, Self, message.MemoryForecast)
 )
 
-// The subjects of [SheddingLow] and [SheddingAll].
+// The subjects of [SheddingLow], [SheddingAll] and [SheddingHour].
 const (
 	LogLatency = "log_latency"
 	Memory     = "memory"
@@ -289,6 +291,7 @@ var detailIDs = map[string]string{
 	message.LogLatency:         "detail/log_latency",
 	message.MemoryUsed:         "detail/memory_used",
 	message.MemoryExpected:     "detail/memory_expected",
+	message.MemoryOfHour:       "detail/memory_of_hour",
 	message.DiskSpaceLow:       "detail/disk_space_low",
 	message.VerifyBackups:      "detail/verify_backups",
 	message.ArchiveNeedsBackup: "detail/archive_needs_backup",

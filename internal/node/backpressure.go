@@ -25,7 +25,7 @@ import (
 //	yellow   rejects Low priority, and tenants with a large backlog of over twice their share
 //	red      rejects everything but Critical priority
 //
-// Locks are always accepted.
+// Locks are always accepted. Each hour also has a level for the runs due in it; see [fullHour].
 //
 // The level rises immediately, and falls one step after five seconds well below the
 // threshold, so that returning producers do not make it oscillate.
@@ -34,7 +34,7 @@ type backpressureController struct {
 	dispatch *dispatch.Dispatcher
 	disk     storageops.DiskMonitor
 
-	current         atomic.Pointer[overloadSample] // nil when green
+	current         atomic.Pointer[pressureSample] // nil when all is green
 	sampleScheduled atomic.Bool                    // a sample is scheduled
 	collector       memlimit.Collector             // used by the scheduled sample
 
@@ -108,28 +108,12 @@ func (c *backpressureController) metrics() []overloadMetric {
 		latency.Seconds(), 1, 10, health.LogLatency, health.Detail(message.LogLatency, latency.Round(100*time.Millisecond)), latency,
 	}}
 	if used := memlimit.Usage(); used > 0 {
-		all = append(all, c.memoryMetric(used))
+		all = append(all, overloadMetric{used, yellowMemory, redMemory, health.Memory, health.Detail(message.MemoryUsed, 100*used), recoveryDelay})
 	}
 	if disk := c.diskMetric(); disk != nil {
 		all = append(all, *disk)
 	}
 	return all
-}
-
-// expectedMemory returns the fraction of the memory limit that will be used if all pending runs
-// become due. By then it would be too late to reject them.
-func (c *backpressureController) expectedMemory() float64 {
-	var growth uint64
-	c.replica.View(func(st *store.State) { growth = c.dispatch.MemoryWhenDue(st) })
-	return memlimit.UsageWith(growth)
-}
-
-func (c *backpressureController) memoryMetric(used float64) overloadMetric {
-	expected, reason := c.expectedMemory(), health.Detail(message.MemoryUsed, 100*used)
-	if expected-used >= 0.01 {
-		reason = health.Detail(message.MemoryExpected, 100*used, 100*expected)
-	}
-	return overloadMetric{expected, yellowMemory, redMemory, health.Memory, reason, recoveryDelay}
 }
 
 // diskMetric returns the disk reserve as a fraction of the available space, or nil if unknown.
@@ -153,13 +137,38 @@ func (c *backpressureController) checkDisk() {
 	}
 }
 
-// sample measures the load and updates the pressure level. It returns nil unless
-// the node is overloaded.
-func (c *backpressureController) sample() *overloadSample {
-	all := c.metrics()
+// sample measures the load and updates the pressure levels. It returns nil unless the node or
+// an hour is overloaded.
+func (c *backpressureController) sample() *pressureSample {
+	now, _ := c.replica.Now()
+	all, hours := c.metrics(), c.fullHours(c.current.Load(), now)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
+	p := &pressureSample{node: c.updateLevelLocked(all), hours: hours}
+	if p.node == nil && len(hours) == 0 {
+		c.current.Store(nil)
+		return nil
+	}
+
+	var overShare map[string]bool
+	if previous := c.current.Load(); previous.dormant(now) && p.dormant(now) {
+		overShare = previous.hours[0].overShare
+	} else {
+		overShare = c.overShare()
+	}
+	if p.node != nil {
+		p.node.overShare = overShare
+	}
+	for i := range hours {
+		hours[i].overShare = overShare
+	}
+	c.current.Store(p)
+	return p
+}
+
+// updateLevelLocked updates the node's level, and returns nil if it is green.
+func (c *backpressureController) updateLevelLocked(all []overloadMetric) *overloadSample {
 	worst, relaxedLevel := worstMetric(all), green
 	for i := range all {
 		relaxedLevel = max(relaxedLevel, all[i].level(recoveryRatio))
@@ -177,12 +186,9 @@ func (c *backpressureController) sample() *overloadSample {
 	}
 
 	if c.level == green {
-		c.current.Store(nil)
 		return nil
 	}
-	r := &overloadSample{c.level, worst.resource, worst.reason, worst.retryAfter, c.overShare()}
-	c.current.Store(r)
-	return r
+	return &overloadSample{level: c.level, resource: worst.resource, reason: worst.reason, retryAfter: worst.retryAfter}
 }
 
 // overShare returns the tenants that have more than twice their fair share of all
@@ -239,37 +245,52 @@ func (c *backpressureController) scheduleSample() {
 // refreshMemory makes sure that garbage does not count as memory pressure. A node that
 // rejects work allocates too little to cause a collection by itself.
 func (c *backpressureController) refreshMemory() {
-	threshold := yellowMemory
-	if c.current.Load() != nil {
+	now, _ := c.replica.Now()
+	threshold, p := yellowMemory, c.current.Load()
+	if p != nil {
 		threshold *= recoveryRatio
 	}
-	if memlimit.Usage() > 0 && c.expectedMemory() >= threshold {
+	if !p.dormant(now) && c.peakMemory() >= threshold {
 		c.collector.Refresh()
 	}
 }
 
 func (c *backpressureController) admit(e *store.Enqueue) *cluster.OverloadedError {
 	c.scheduleSample()
-	rejected := c.current.Load().check(e)
+	rejected := c.check(e)
 	if rejected == nil && c.disk.AddUnflushed(e) {
 		c.checkDisk()
 	}
 	return rejected
 }
 
-// check returns an error if the load measured in r is too high to accept all of e's
-// runs. r is nil when the node is not overloaded, and then every run is accepted.
-func (r *overloadSample) check(e *store.Enqueue) *cluster.OverloadedError {
-	if r == nil {
+// check returns an error if the last measured load is too high to accept all of e's runs.
+func (c *backpressureController) check(e *store.Enqueue) *cluster.OverloadedError {
+	p := c.current.Load()
+	if p == nil {
 		return nil
 	}
 	specs, err := e.ReadSpecs()
 	if err != nil {
 		return nil //nolint:nilerr // Apply reports the error
 	}
-	for _, spec := range specs {
-		if reason := r.rejectionReason(spec); reason != "" {
-			return &cluster.OverloadedError{What: reason, RetryAfter: jitter(min(max(r.retryAfter, 100*time.Millisecond), time.Minute))}
+
+	if r := p.node; r != nil {
+		for _, spec := range specs {
+			if reason := r.rejectionReason(spec); reason != "" {
+				return &cluster.OverloadedError{What: reason, RetryAfter: jitter(min(max(r.retryAfter, 100*time.Millisecond), time.Minute))}
+			}
+		}
+	}
+
+	now, _ := c.replica.Now()
+	for i := range e.Runs {
+		run := &e.Runs[i]
+		if int(run.Spec) >= len(specs) {
+			continue // Apply reports the error
+		}
+		if reason := p.hourRejectionReason(run, specs[run.Spec], now); reason != "" {
+			return &cluster.OverloadedError{What: reason, RetryAfter: jitter(recoveryDelay)}
 		}
 	}
 	return nil

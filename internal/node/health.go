@@ -99,14 +99,8 @@ func (n *Node) addWarnings(h *Health, st cluster.Status) {
 	if n.Replica.Meta().Leap != nil {
 		h.Problems = append(h.Problems, health.ClockUnverified.New(""))
 	}
-	if r := n.backpressure.sample(); r != nil {
-		h.Pressure = r.level.String()
-		shedding := health.SheddingLow
-		if r.level == red {
-			shedding = health.SheddingAll
-		}
-		h.Problems = append(h.Problems, shedding.New(r.resource, r.reason))
-	}
+	pressure, overloads := n.backpressure.describe()
+	h.Pressure, h.Problems = pressure.String(), append(h.Problems, overloads...)
 	members := n.Replica.Raft().Members()
 	h.Problems = slices.Concat(h.Problems, n.skewedMembers(members), votingObserver(members, h.Node), n.peerProblems(members), n.certificateProblems())
 	if n.cfg.Undeclared != nil {

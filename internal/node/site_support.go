@@ -16,14 +16,16 @@ func (n *Node) Site() string { return n.cfg.Site }
 // Stopping returns a channel that is closed when a started node begins to shut down.
 func (n *Node) Stopping() <-chan struct{} { return n.connector.serving.Done() }
 
-// Overloaded reports whether backpressure rejects all new runs but critical ones.
+// Overloaded reports whether backpressure rejects all new runs that are due now, but critical ones.
 func (n *Node) Overloaded() bool {
 	sample := n.backpressure.sample()
 	if sample == nil {
 		return false
 	}
 	n.backpressure.scheduleSample()
-	return sample.level == red
+	now, _ := n.Replica.Now()
+	r := sample.at(now)
+	return r != nil && r.level == red
 }
 
 // WhileLeading calls lead for each term in which this node is the leader, until ctx is

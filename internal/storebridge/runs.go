@@ -31,6 +31,20 @@ type Variety struct {
 	Groups       int // combinations of tenant, queue, task and requirements, and Keys with several runs
 }
 
+// Plus returns the sum of v and other, which counts a value twice if both have it.
+func (v Variety) Plus(other Variety) Variety {
+	return Variety{
+		Tenants: v.Tenants + other.Tenants, Queues: v.Queues + other.Queues,
+		Requirements: v.Requirements + other.Requirements, Keys: v.Keys + other.Keys, Groups: v.Groups + other.Groups,
+	}
+}
+
+// A DueHour is an hour of the wall clock or of the elapsed clock.
+type DueHour struct {
+	Wall   bool
+	Number int64 // whole hours since the clock's zero
+}
+
 // An UnknownOutcomeGroup summarizes the finished runs of one task, tenant and queue whose
 // outcome is unknown.
 type UnknownOutcomeGroup struct {

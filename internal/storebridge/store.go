@@ -12,6 +12,10 @@ type StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQu
 	// PendingVariety returns the variety of the pending runs, in constant time.
 	PendingVariety func(st *State) Variety
 
+	// CrowdedHours yields the variety of the pending runs by due hour, in no order. It omits the
+	// runs without a due time, and does not visit the hours with less than a few hundred values.
+	CrowdedHours func(st *State) iter.Seq2[DueHour, Variety]
+
 	// UnknownOutcomes returns all groups, in no order, with at most sample runs of each.
 	UnknownOutcomes func(st *State, sample int) []UnknownOutcomeGroup
 
