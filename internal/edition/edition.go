@@ -13,7 +13,7 @@ import (
 // A Rule is one default that an edition changes. Rules are never stored.
 type Rule uint8
 
-// The rules. Each is described in docs/editions.md.
+// The rules, which the manual describes under "Editions".
 const (
 	// UnlimitedWorkflowAttempts lifts the attempt limit of a workflow and its task steps,
 	// unless the program chose one.
