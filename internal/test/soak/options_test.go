@@ -161,5 +161,8 @@ func drawWorker(rnd *rand.Rand, id string) []scheduler.Option {
 	if rnd.IntN(2) == 0 {
 		opts = append(opts, scheduler.WithMiddleware(func(ctx context.Context, next func(context.Context) error) error { return next(ctx) }))
 	}
+	if rnd.IntN(2) == 0 {
+		opts = append(opts, scheduler.WithEdition(2027))
+	}
 	return opts
 }

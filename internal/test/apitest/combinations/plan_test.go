@@ -61,6 +61,7 @@ type host struct {
 	batchSize int
 	batchWait time.Duration
 	extras    []string // see extraOptions
+	editions  uint64   // a bit for each generation; see [plan.drawEditions]
 }
 
 // A release is a version of the application.
@@ -166,6 +167,7 @@ func newPlan(seed uint64) *plan {
 	p.drawSite(seed)
 	p.drawRunChanges(seed)
 	p.drawBranches(seed)
+	p.drawEditions(seed)
 	return p
 }
 

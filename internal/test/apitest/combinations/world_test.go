@@ -246,7 +246,7 @@ func (w *world) newProcess(h *host) (*process, []scheduler.Option) {
 	for _, name := range h.extras {
 		opts = append(opts, extraOptions[name].option(w))
 	}
-	return p, opts
+	return p, append(opts, h.editionOptions(w.generation)...)
 }
 
 func (r *release) queueOptions() (opts []scheduler.Option) {
