@@ -188,13 +188,15 @@ func (h *attemptCommandHandler) endAttempt(r *Run, n Run, rep *Report) Code {
 	case OutcomeUnreadable:
 		n.More = r.cloneMore()
 		n.More.Unread++
-		h.fail(r, &n, rep, n.More.Unread >= maxDecodeFailures && !h.awaitsDecoder(r))
+		h.restoreLimitIfLeftBehind(&n)
+		h.fail(r, &n, rep, n.More.Unread >= maxDecodeFailures && !h.awaitsDecoder(&n))
 	case OutcomeMisfit:
 		n.Attempt--
 		h.fail(r, &n, rep, false)
 	case OutcomeFailed, OutcomeRetryAfter:
 		n.Failures++
-		h.fail(r, &n, rep, n.Failures >= r.Spec.Retry.Attempts || h.finalizer.blocksCleanup(r))
+		h.restoreLimitIfLeftBehind(&n)
+		h.fail(r, &n, rep, n.Failures >= n.Spec.Retry.Attempts || h.finalizer.blocksCleanup(r))
 	default:
 		return CodeInvalid
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
@@ -50,7 +51,7 @@ func (s *Spec) withOptions(from *Spec, mask uint64) *Spec {
 		n.Retry.Max = max(n.Retry.Max, n.Retry.Initial)
 	}
 	if s.AtMostOnce {
-		n.Retry.Attempts = s.Retry.Attempts
+		n.setLimit(s.limit())
 	}
 	return n
 }
@@ -114,6 +115,10 @@ func checkRunChange(s *State, run *Run, spec *Spec, now int64) storebridge.Refus
 
 // planChange is [runFinalizer.withOptionsAt] for an operator's change.
 func (f *runFinalizer) planChange(r *Run, to *Spec, now int64) (*Run, storebridge.Refusal) {
+	if !format.LiftedAttempts.Open(f) { // older nodes skip the limit's origin
+		to = to.Copy()
+		to.setLimit(attemptLimit{attempts: to.Retry.Attempts})
+	}
 	next, refusal := f.withOptionsAt(r, to, changeableOptions, now)
 	if refusal != "" {
 		return nil, refusal

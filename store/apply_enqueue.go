@@ -49,9 +49,9 @@ func (h *enqueueCommandHandler) enqueue(e *Enqueue) Result {
 	for i := range e.Runs {
 		n := &e.Runs[i]
 		if id, merged := res.Existing(i); id.IsZero() {
-			h.add(n, specs[n.Spec])
+			h.add(n, h.withChosenLimit(specs[n.Spec], n))
 		} else if merged {
-			h.mergeDebounced(h.runs.LiveRun(id), n, specs[n.Spec])
+			h.mergeDebounced(h.runs.LiveRun(id), n, h.withChosenLimit(specs[n.Spec], n))
 		} else if res.Each[i] == CodeStale && n.Debounce.Relayed {
 			h.runs.recent.add(n.ID) // so that a redelivery does not get a run of its own
 		}

@@ -24,6 +24,10 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	if a.Publish != nil {
 		return h.publishState(r, *a.Publish)
 	}
+	lifts := a.LiftAttempts && r.State == Running && format.LiftedAttempts.Open(h)
+	if lifts && len(a.Steps) == 0 {
+		return h.liftWorkflow(r)
+	}
 	added := uint32(0)
 	if st := r.Steps(); st != nil {
 		added = st.Added
@@ -46,6 +50,9 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	n := r.mutableCopy()
 	if !a.onlyRecordsWaits() {
 		n.resetCrashes()
+	}
+	if lifts {
+		n.Spec = h.liftedWorkflowSpec(r)
 	}
 	st, updatesWaits := n.editSteps(), a.Waits != nil && r.State == Running
 	if updatesWaits {
@@ -77,12 +84,17 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 		more = &RunMore{Meta: n.More.Meta}
 	}
 	withTick := h.runs.withTickOf(r, more)
+	liftsSteps := lifts && h.mayLiftSteps(&n)
 	for i := range a.Steps {
 		inherited := more
 		if a.Steps[i].Step.Kind == StepTask { // the others have no handler
 			inherited = withTick
 		}
-		h.addStep(&a.Steps[i], specs[a.Steps[i].Run.Spec], group, &nodes[i], added+uint32(i)+1, inherited)
+		spec := specs[a.Steps[i].Run.Spec]
+		if liftsSteps {
+			spec = h.liftedStepSpec(&a.Steps[i], spec)
+		}
+		h.addStep(&a.Steps[i], spec, group, &nodes[i], added+uint32(i)+1, inherited)
 	}
 	for i := 0; updatesWaits && i < len(a.Waits.ResumeAfter); i++ {
 		h.blockResumed(r.ID, &a.Waits.ResumeAfter[i])

@@ -14,6 +14,9 @@ var _ = storebridge.Register(&storebridge.StoreOperations[State, Image, Run, Spe
 		return s.unknownOutcomes.summarize(sample)
 	},
 
+	MayLiftAttempts: (*Run).mayLiftAttempts,
+	HasStuckRuns:    hasStuckRuns,
+
 	NextTakeover: nextTakeover,
 	ReviewPlacements: func(s *State, presence func(uint64) storebridge.Presence) ([]storebridge.PlacementVerdict, bool) {
 		return s.sessionTable.reviewPlacements(presence)

@@ -206,7 +206,12 @@ type NewRun struct {
 	Clock  Clock  `msg:"k,omitempty"`
 	Exists bool   `msg:"x,omitempty"`  // with SkipDuplicates: the node found a run with this ID
 	ByName ByName `msg:"bn,omitempty"` // the receiving node applies and clears it; Apply ignores it
-	Due    int64  `msg:"d,omitempty"`  // ns wall on the Wall clock; a delay in ns on the Elapsed clock
+
+	// ChosenAttempts sets the field of [Spec]. It is separate so that the options encode as in
+	// earlier releases, and is ignored below format level 10.
+	ChosenAttempts bool `msg:"ca,omitempty" json:",omitempty"`
+
+	Due    int64  `msg:"d,omitempty"` // ns wall on the Wall clock; a delay in ns on the Elapsed clock
 	Input  []byte `msg:"n,omitempty"`
 	Unique string `msg:"u,omitempty"`
 	Key    string `msg:"y,omitempty"` // see [Run].Key

@@ -4983,8 +4983,8 @@ func (z *MoveRun) Msgsize() (s int) {
 func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(15)
-	var zb0001Mask uint16 /* 15 bits */
+	zb0001Len := uint32(16)
+	var zb0001Mask uint16 /* 16 bits */
 	_ = zb0001Mask
 	if z.Spec == 0 {
 		zb0001Len--
@@ -4998,48 +4998,52 @@ func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x10
 	}
-	if z.Due == 0 {
+	if z.ChosenAttempts == false {
 		zb0001Len--
 		zb0001Mask |= 0x20
 	}
-	if z.Input == nil {
+	if z.Due == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40
 	}
-	if z.Unique == "" {
+	if z.Input == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80
 	}
-	if z.Key == "" {
+	if z.Unique == "" {
 		zb0001Len--
 		zb0001Mask |= 0x100
 	}
-	if z.Meta == nil {
+	if z.Key == "" {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
-	if z.Trace == "" {
+	if z.Meta == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.Tried == 0 {
+	if z.Trace == "" {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Debounce == nil {
+	if z.Tried == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.InputSchedule == "" {
+	if z.Debounce == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Tick == nil {
+	if z.InputSchedule == "" {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
+	if z.Tick == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8000
+	}
 	// variable map header, size zb0001Len
-	o = append(o, 0x80|uint8(zb0001Len))
+	o = msgp.AppendMapHeader(o, zb0001Len)
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
@@ -5073,26 +5077,31 @@ func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendUint16(o, uint16(z.ByName))
 		}
 		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "ca"
+			o = append(o, 0xa2, 0x63, 0x61)
+			o = msgp.AppendBool(o, z.ChosenAttempts)
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
 			// string "d"
 			o = append(o, 0xa1, 0x64)
 			o = msgp.AppendInt64(o, z.Due)
 		}
-		if (zb0001Mask & 0x40) == 0 { // if not omitted
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendBytes(o, z.Input)
 		}
-		if (zb0001Mask & 0x80) == 0 { // if not omitted
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendString(o, z.Unique)
 		}
-		if (zb0001Mask & 0x100) == 0 { // if not omitted
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
 			// string "y"
 			o = append(o, 0xa1, 0x79)
 			o = msgp.AppendString(o, z.Key)
 		}
-		if (zb0001Mask & 0x200) == 0 { // if not omitted
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Meta)))
@@ -5104,17 +5113,17 @@ func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400) == 0 { // if not omitted
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o = msgp.AppendString(o, z.Trace)
 		}
-		if (zb0001Mask & 0x800) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "t"
 			o = append(o, 0xa1, 0x74)
 			o = msgp.AppendInt64(o, z.Tried)
 		}
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "db"
 			o = append(o, 0xa2, 0x64, 0x62)
 			if z.Debounce == nil {
@@ -5127,12 +5136,12 @@ func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "is"
 			o = append(o, 0xa2, 0x69, 0x73)
 			o = msgp.AppendString(o, z.InputSchedule)
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "tk"
 			o = append(o, 0xa2, 0x74, 0x6b)
 			if z.Tick == nil {
@@ -5200,6 +5209,12 @@ func (z *NewRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 				z.ByName = ByName(zb0002)
+			}
+		case "ca":
+			z.ChosenAttempts, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ChosenAttempts")
+				return
 			}
 		case "d":
 			z.Due, bts, err = msgp.ReadInt64Bytes(bts)
@@ -5310,7 +5325,7 @@ func (z *NewRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *NewRun) Msgsize() (s int) {
-	s = 1 + 2 + z.ID.Msgsize() + 2 + msgp.Uint32Size + 2 + z.Clock.Msgsize() + 2 + msgp.BoolSize + 3 + msgp.Uint16Size + 2 + msgp.Int64Size + 2 + msgp.BytesPrefixSize + len(z.Input) + 2 + msgp.StringPrefixSize + len(z.Unique) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + z.ID.Msgsize() + 2 + msgp.Uint32Size + 2 + z.Clock.Msgsize() + 2 + msgp.BoolSize + 3 + msgp.Uint16Size + 3 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.BytesPrefixSize + len(z.Input) + 2 + msgp.StringPrefixSize + len(z.Unique) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Meta {
 		s += z.Meta[za0001].Msgsize()
 	}

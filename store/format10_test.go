@@ -13,6 +13,11 @@ func format10Records() map[string]record {
 	records["merged-tick"] = &store.RunMore{Merged: &store.MergedTick{At: 1, Since: 2}}
 	records["edition-defaults"] = &store.SetDefaults{Session: 1, Edition: 2027}
 	records["edition-session"] = &store.Session{ID: 1, Node: "n", Edition: 2027}
+	records["chosen-attempts"] = &store.Spec{Task: "t", ChosenAttempts: true}
+	records["chosen-attempts-run"] = &store.NewRun{ChosenAttempts: true}
+	records["chosen-attempts-task"] = &store.TaskDefaults{Task: "t", ChosenAttempts: true}
+	records["lifted-attempts"] = &store.Spec{Task: "t", LiftedAttempts: true}
+	records["lifted-attempts-steps"] = &store.AddSteps{LiftAttempts: true}
 
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level10, store.Level10

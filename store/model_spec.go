@@ -105,6 +105,12 @@ type Spec struct {
 	// Caller is set only in a schedule that follows its task, and is nil if empty. Level 8.
 	Caller *CallerOptions `json:"-"`
 
+	// At most one of these is set, and only in a run. ChosenAttempts means that Retry.Attempts equals
+	// the default because someone chose so. LiftedAttempts means that it is [Unlimited] in place
+	// of the default; see [AddSteps].LiftAttempts. Level 10.
+	ChosenAttempts bool `json:"-"`
+	LiftedAttempts bool `json:"-"`
+
 	raw []byte
 }
 
@@ -157,6 +163,9 @@ type encodedRunSpec struct {
 
 	Caller *CallerOptions `msg:"ca,omitempty"`
 
+	ChosenAttempts bool `msg:"ch,omitempty"`
+	LiftedAttempts bool `msg:"li,omitempty"`
+
 	raw []byte
 }
 
@@ -183,6 +192,8 @@ var specFeatures = []struct {
 	{"following a task's options", format.FollowingSchedules.Level(), "ae", func(s *Spec) bool { return len(s.AssumedEntries) > 0 }},
 	{"keeping a caller's options", format.VaryingPlacement.Level(), "ca", func(s *Spec) bool { return s.Caller != nil }},
 	{"recording when a schedule took its placement", format.PlacementMarks.Level(), "mk", func(s *Spec) bool { return s.Caller != nil && s.Caller.Mark != 0 }},
+	{"recording a chosen attempt limit", format.LiftedAttempts.Level(), "ch", func(s *Spec) bool { return s.ChosenAttempts }},
+	{"lifting an attempt limit", format.LiftedAttempts.Level(), "li", func(s *Spec) bool { return s.LiftedAttempts }},
 	{"Broadcast", Level2, BroadcastLabel, (*Spec).broadcasts},
 }
 
@@ -323,6 +334,8 @@ func (s *Spec) Msgsize() int {
 // Specs is a cache that interns equal run options. It is not safe for concurrent use.
 type Specs struct {
 	byHash map[uint64]*Spec // by the hash of raw; a collision replaces the entry
+
+	variants map[specVariant]*Spec // see [Specs.withLimit]
 }
 
 // maxSharedSpecs limits the cache of run options, which would grow without bound
@@ -376,6 +389,7 @@ func (c *Specs) add(s *Spec) {
 // dropTenants removes the specs that name a tenant.
 func (c *Specs) dropTenants() {
 	maps.DeleteFunc(c.byHash, func(_ uint64, s *Spec) bool { return s.Tenant != "" })
+	clear(c.variants)
 }
 
 func (c *Specs) internAll(raws [][]byte) ([]*Spec, error) {

@@ -435,8 +435,8 @@ func (z Use) Msgsize() (s int) {
 func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(31)
-	var zb0001Mask uint32 /* 31 bits */
+	zb0001Len := uint32(33)
+	var zb0001Mask uint64 /* 33 bits */
 	_ = zb0001Mask
 	if z.Tenant == "" {
 		zb0001Len--
@@ -541,6 +541,14 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Caller == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000
+	}
+	if z.ChosenAttempts == false {
+		zb0001Len--
+		zb0001Mask |= 0x40000000
+	}
+	if z.LiftedAttempts == false {
+		zb0001Len--
+		zb0001Mask |= 0x80000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -721,6 +729,16 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
+			// string "ch"
+			o = append(o, 0xa2, 0x63, 0x68)
+			o = msgp.AppendBool(o, z.ChosenAttempts)
+		}
+		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
+			// string "li"
+			o = append(o, 0xa2, 0x6c, 0x69)
+			o = msgp.AppendBool(o, z.LiftedAttempts)
 		}
 		// string "raw"
 		o = append(o, 0xa3, 0x72, 0x61, 0x77)
@@ -1039,6 +1057,18 @@ func (z *encodedRunSpec) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "ch":
+			z.ChosenAttempts, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ChosenAttempts")
+				return
+			}
+		case "li":
+			z.LiftedAttempts, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LiftedAttempts")
+				return
+			}
 		case "raw":
 			z.raw, bts, err = msgp.ReadBytesBytes(bts, z.raw)
 			if err != nil {
@@ -1077,6 +1107,6 @@ func (z *encodedRunSpec) Msgsize() (s int) {
 	} else {
 		s += z.Caller.Msgsize()
 	}
-	s += 4 + msgp.BytesPrefixSize + len(z.raw)
+	s += 3 + msgp.BoolSize + 3 + msgp.BoolSize + 4 + msgp.BytesPrefixSize + len(z.raw)
 	return
 }

@@ -48,7 +48,11 @@ var scalarOptions = []scalarOption{
 	scalar(1<<6, func(s *Spec) *int64 { return &s.ExpireAfter }),
 	scalar(1<<7, func(s *Spec) *bool { return &s.Exclusive }),
 	scalar(1<<8, func(s *Spec) *bool { return &s.AtMostOnce }),
-	scalar(1<<9, func(s *Spec) *uint32 { return &s.Retry.Attempts }),
+	{
+		bit:   1 << 9,
+		copy:  func(to, from *Spec) { to.setLimit(from.limit()) },
+		equal: func(a, b *Spec) bool { return a.limit() == b.limit() },
+	},
 	scalar(ownBackoff, func(s *Spec) *int64 { return &s.Retry.Initial }),
 	scalar(1<<11, func(s *Spec) *int64 { return &s.Retry.Max }),
 	scalar(1<<12, func(s *Spec) *float64 { return &s.Retry.Factor }),
@@ -67,7 +71,7 @@ var scalarOptions = []scalarOption{
 // builtInSpec holds the options of a task that declares none.
 var builtInSpec = Spec{
 	Queue: "default", Priority: Normal,
-	Retry: Retry{Initial: int64(time.Second), Max: int64(time.Hour), Factor: 2, Jitter: 1, Attempts: 25},
+	Retry: Retry{Initial: int64(time.Second), Max: int64(time.Hour), Factor: 2, Jitter: 1, Attempts: defaultAttempts},
 }
 
 // follows reports whether s, which is nil in a tombstone, holds only a schedule's own options.

@@ -226,6 +226,11 @@ type AddSteps struct {
 	// [SurvivesCancel] and [Run.AcceptsLateSteps]. It carries the row of a
 	// finished run, and requires format level 2.
 	Late *RunCommand `msg:"cl,omitempty"`
+
+	// LiftAttempts lifts the default attempt limit of the run and of the new steps, as far as they
+	// are eligible. Without Steps, the command does nothing else. It is ignored below format
+	// level 10.
+	LiftAttempts bool `msg:"la,omitempty" json:",omitempty"`
 }
 
 // NewStep is a workflow step to add. [State.Apply] assigns its Number and Parent.

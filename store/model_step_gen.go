@@ -10,8 +10,8 @@ import (
 func (z *AddSteps) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(8)
-	var zb0001Mask uint8 /* 8 bits */
+	zb0001Len := uint32(9)
+	var zb0001Mask uint16 /* 9 bits */
 	_ = zb0001Mask
 	if z.Before == 0 {
 		zb0001Len--
@@ -28,6 +28,10 @@ func (z *AddSteps) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Late == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80
+	}
+	if z.LiftAttempts == false {
+		zb0001Len--
+		zb0001Mask |= 0x100
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -103,6 +107,11 @@ func (z *AddSteps) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
+			// string "la"
+			o = append(o, 0xa2, 0x6c, 0x61)
+			o = msgp.AppendBool(o, z.LiftAttempts)
 		}
 	}
 	return
@@ -233,6 +242,12 @@ func (z *AddSteps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "la":
+			z.LiftAttempts, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "LiftAttempts")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -273,6 +288,7 @@ func (z *AddSteps) Msgsize() (s int) {
 	} else {
 		s += z.Late.Msgsize()
 	}
+	s += 3 + msgp.BoolSize
 	return
 }
 

@@ -16,6 +16,9 @@ type TaskDefaults struct {
 	Command *CommandInfo `msg:"c,omitempty"` // nil for other tasks; level 6
 	Handler *HandlerInfo `msg:"h,omitempty"` // nil unless the handler is written in Go; level 7
 
+	// ChosenAttempts is as in [Spec]. It is ignored below format level 10.
+	ChosenAttempts bool `msg:"ca,omitempty" json:",omitempty"`
+
 	// Varying is the task's [TaskVersions].Varying, in the defaults that a [State] returns.
 	Varying []string `msg:"-" json:"-"`
 

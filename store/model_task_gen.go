@@ -1713,8 +1713,8 @@ func (z *SettleVarying) Msgsize() (s int) {
 func (z *TaskDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(9)
-	var zb0001Mask uint16 /* 9 bits */
+	zb0001Len := uint32(10)
+	var zb0001Mask uint16 /* 10 bits */
 	_ = zb0001Mask
 	if z.Spec == nil {
 		zb0001Len--
@@ -1743,6 +1743,10 @@ func (z *TaskDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Handler == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100
+	}
+	if z.ChosenAttempts == false {
+		zb0001Len--
+		zb0001Mask |= 0x200
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1862,6 +1866,11 @@ func (z *TaskDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "ca"
+			o = append(o, 0xa2, 0x63, 0x61)
+			o = msgp.AppendBool(o, z.ChosenAttempts)
 		}
 	}
 	return
@@ -2038,6 +2047,12 @@ func (z *TaskDefaults) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "ca":
+			z.ChosenAttempts, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ChosenAttempts")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2083,6 +2098,7 @@ func (z *TaskDefaults) Msgsize() (s int) {
 	} else {
 		s += z.Handler.Msgsize()
 	}
+	s += 3 + msgp.BoolSize
 	return
 }
 

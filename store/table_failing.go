@@ -22,6 +22,8 @@ type Failing struct {
 
 	Runs     int // unfinished runs with a failed attempt
 	LongRuns int // those with many failed attempts, which took at least [LongFailure]
+
+	stuckRuns int // see [Run.isStuck]; while there are any, Run and Error describe one
 }
 
 // LongFailure is the duration of repeated failures after which they are reported.
@@ -30,10 +32,22 @@ const LongFailure = 5 * time.Minute
 // manyFailures is about how many attempts the default backoff makes in a minute.
 const manyFailures = 8
 
+// stuckFailures is the number of attempts that the default backoff rarely makes within [LongFailure].
+const stuckFailures = 11
+
 // isRetrying reports whether r's handler has failed and will be called again. A
 // programming error is left to [State.Misuses].
 func (r *Run) isRetrying() bool {
 	return r != nil && r.Failures > 0 && r.More != nil && !r.Becomes().Final() && r.FailurePause() == nil && r.Misuse() == ""
+}
+
+// isStuck reports whether the retrying run r keeps failing and, since its limit is lifted, will
+// never end by itself. Like LongRuns, it uses only fields that eviction keeps.
+func (r *Run) isStuck() bool {
+	if !r.Spec.LiftedAttempts || r.Failures < 2 || r.Started-r.Created < int64(LongFailure) {
+		return false
+	}
+	return r.Failures >= stuckFailures || r.Spec.Retry.Delay(r.Failures-1, 0) >= int64(LongFailure)
 }
 
 // Failing summarizes the run's failed attempts. It is zero unless the run is being
@@ -48,6 +62,9 @@ func (r *Run) Failing() (f Failing) {
 	}
 	if r.Failures >= manyFailures && r.Started-r.Created >= int64(LongFailure) {
 		f.LongRuns = 1
+	}
+	if r.isStuck() {
+		f.stuckRuns = 1
 	}
 
 	seen := uint32(0)
@@ -92,6 +109,7 @@ func (x failingTaskIndex) update(r, n *Run) {
 
 	f.Runs += is.Runs - was.Runs
 	f.LongRuns += is.LongRuns - was.LongRuns
+	f.stuckRuns += is.stuckRuns - was.stuckRuns
 	switch {
 	case f.Runs <= 0:
 		delete(x, f.Task)
@@ -109,10 +127,18 @@ func (f *Failing) add(run *Failing) {
 	if f.Failures == 0 || run.First < f.First {
 		f.First = run.First
 	}
+	if run.stuckRuns > 0 || f.stuckRuns == 0 && run.Last >= f.Last {
+		f.Run, f.Error = run.Run, run.Error
+	}
 	if run.Last >= f.Last {
-		f.Last, f.Run, f.Error, f.RetryAt = run.Last, run.Run, run.Error, run.RetryAt
+		f.Last, f.RetryAt = run.Last, run.RetryAt
 	}
 	f.Failures = max(f.Failures, run.Failures)
+}
+
+func hasStuckRuns(s *State, task string) bool {
+	f := s.runTable.failing[task]
+	return f != nil && f.stuckRuns > 0
 }
 
 // FailingTasks yields, in no order, a summary for each task that has retrying runs. It

@@ -31,8 +31,10 @@ func incompatibleDelay(outcomes []Outcome) int64 {
 
 // awaitsDecoder reports whether r is exempt from [maxDecodeFailures]. Unlimited attempts
 // under an ordered key mean that later runs depend on r, and failing it would start them.
+// A lifted limit means that no default may start a workflow's cleanup.
 func (h *attemptCommandHandler) awaitsDecoder(r *Run) bool {
-	return r.Spec.Retry.Attempts >= Unlimited && format.UndecodableKeepsOrder.Open(h) && h.runs.holdsOrderedKey(r) && !h.finalizer.blocksCleanup(r)
+	keepsOrder := r.Spec.Retry.Attempts >= Unlimited && format.UndecodableKeepsOrder.Open(h) && h.runs.holdsOrderedKey(r)
+	return (keepsOrder || r.Spec.LiftedAttempts) && !h.finalizer.blocksCleanup(r)
 }
 
 // incompatibility returns the reason why r is waiting for a worker with compatible code:

@@ -73,6 +73,7 @@ func (t *taskDefaultsTable) load(r *Record) error {
 func (t *taskDefaultsTable) register(ses *Session, c *SetDefaults) {
 	ids := make([]uint64, len(c.Tasks))
 	for i, d := range c.Tasks {
+		d.ChosenAttempts = d.ChosenAttempts && format.LiftedAttempts.Open(t) // older nodes skip the field
 		encoded := msgp.AppendUint64(msgp.AppendString(mustEncode(d.MarshalMsg(nil)), ses.App), ses.Gen)
 		ids[i] = xxhash.Sum64(encoded)
 		if t.holders[ids[i]]++; t.holders[ids[i]] == 1 {
@@ -220,7 +221,8 @@ func (t *taskDefaultsTable) specFor(ses *Session, spec *Spec) *Spec {
 		// A broadcast's coordinator does not call the handler.
 		if _, holds := slices.BinarySearch(ses.Defaults, all[i].ID); holds && !spec.broadcasts() {
 			spec = spec.Copy()
-			spec.AtMostOnce, spec.Preemptible, spec.Retry.Attempts = true, false, 1
+			spec.AtMostOnce, spec.Preemptible = true, false
+			spec.setLimit(attemptLimit{attempts: 1})
 			return t.specs.internSpec(spec)
 		}
 	}

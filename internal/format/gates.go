@@ -456,6 +456,10 @@ const OrderedCatchUp Gate = 9
 // adopted any run that had reused the ID of one of them.
 const ScheduleRunOwnership Gate = 9
 
+// LiftedAttempts lets a process lift the default attempt limit of a workflow and its steps, and
+// stores whether a program chose that limit. Before, a chosen 25 looked like the default.
+const LiftedAttempts Gate = 10
+
 // TaskHistory records a task's first defaults and its last handler. Before, a task that a
 // release had dropped looked like one whose workers were scaled to zero.
 const TaskHistory Gate = 7

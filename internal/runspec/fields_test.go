@@ -120,6 +120,7 @@ func TestFields_RequireTheirFormatLevel(t *testing.T) {
 func TestFields_CoverSpec(t *testing.T) {
 	builtIn := runspec.RunTemplate{Spec: new(runspec.Default("task")), DebounceKey: "key"}
 	covered := map[string]bool{"Task": true, "Zone": true, "SiteDefaults": true, "Own": true, "Assumed": true, "AssumedEntries": true, "Caller": true} // not options
+	covered["ChosenAttempts"], covered["LiftedAttempts"] = true, true                                                                                  // the origin of one
 	for _, f := range runspec.AllFields {
 		example, encodeErr := json.Marshal(f.Example)
 		value, parseErr := schedfile.ParseOption(f, example)

@@ -18,7 +18,7 @@ var ignoreEncoding = cmpopts.IgnoreUnexported(store.Spec{})
 // A new field of Spec must be inherited too.
 func TestInherit_TakesEveryUnsetOption(t *testing.T) {
 	for field := range reflect.TypeFor[store.Spec]().Fields() {
-		if !field.IsExported() || slices.Contains([]string{"Task", "Zone", "Own", "Assumed", "AssumedEntries", "Caller"}, field.Name) {
+		if !field.IsExported() || slices.Contains([]string{"Task", "Zone", "Own", "Assumed", "AssumedEntries", "Caller", "ChosenAttempts", "LiftedAttempts"}, field.Name) {
 			continue
 		}
 		want := new(runspec.Default("task"))

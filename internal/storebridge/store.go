@@ -19,6 +19,12 @@ type StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQu
 	// UnknownOutcomes returns all groups, in no order, with at most sample runs of each.
 	UnknownOutcomes func(st *State, sample int) []UnknownOutcomeGroup
 
+	// MayLiftAttempts reports whether the process that executes a workflow can lift its attempt limit.
+	MayLiftAttempts func(run *Run) bool
+
+	// HasStuckRuns reports whether a run of task keeps failing under a lifted attempt limit.
+	HasStuckRuns func(st *State, task string) bool
+
 	// NextTakeover returns the elapsed time at which another release's defaults next replace those of
 	// a task, as after a rollback, or 0. Unstarted runs get them with the first log entry from then on.
 	NextTakeover func(st *State) int64

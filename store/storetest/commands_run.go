@@ -68,6 +68,9 @@ func (g *Generator) spec() *store.Spec {
 	}
 	spec.StrictRetry = g.Level >= format.StrictRetry.Level() && g.oneIn(4)
 	spec.SharedTrace = g.Level >= format.SharedTrace.Level() && g.oneIn(4)
+	if g.Level >= format.LiftedAttempts.Level() && spec.Retry.Attempts == 4 {
+		spec.Retry.Attempts = 25 // the default, which can be lifted
+	}
 	return spec
 }
 
@@ -96,6 +99,7 @@ func (g *Generator) newRun() store.NewRun {
 		at -= g.rng.Int64N(int64(30 * time.Hour)) // an old ID
 	}
 	n := store.NewRun{ID: g.newID(at), Input: fmt.Appendf(nil, `{"n":%d}`, g.rng.IntN(1000))}
+	n.ChosenAttempts = g.Level >= format.LiftedAttempts.Level() && g.index%5 == 0
 	if g.oneIn(8) {
 		n.Input = []byte{}
 	}

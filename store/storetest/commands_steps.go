@@ -24,6 +24,7 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 	}
 
 	a := &store.AddSteps{Run: id, Specs: [][]byte{g.spec().Encode(), g.spec().Encode()}}
+	a.LiftAttempts = format.LiftedAttempts.Open(s) && g.index%3 > 0
 	if r != nil {
 		a.Fence = r.Fence
 		if st := r.Steps(); st != nil && !g.oneIn(20) { // otherwise it looks like a duplicate
