@@ -103,7 +103,7 @@ const maxReconnectWaits = 30
 // execute built-in tasks, and a cluster may have only remote workers. Only a broadcast to
 // sites, whose task the hub may lack, falls back on the handler of [StepsTask].
 func withBroadcast(h worker.Handler) worker.Handler {
-	coordinate := handler(coordinateBroadcast)
+	coordinate := handler(coordinateBroadcast, anyHandler)
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		if runspec.BroadcastPolicy(x.Run().Spec) != "" {
 			return coordinate(ctx, x)

@@ -164,7 +164,11 @@ func newRunChange(opts []RunOption) (*runspec.Change, error) {
 		return nil, fmt.Errorf("the ID and the debounce key cannot be changed: %w", ErrInvalid)
 	}
 	t := runspec.RunTemplate{Spec: &set.spec, Meta: set.meta, Unique: set.unique, DebounceMaxDelay: int64(set.debounceMax)}
-	return runspec.NewChange(runspec.ValuesOf(t, set.own, set.removed), fromTask)
+	change, err := runspec.NewChange(runspec.ValuesOf(t, set.own, set.removed), fromTask)
+	if err != nil || set.choseLimit {
+		return change, err
+	}
+	return change.WithDefaultLimit(), nil
 }
 
 // Reschedule atomically changes a pending run's due time, priority or queue. opts

@@ -147,7 +147,7 @@ func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 	p.Host, p.Zone, p.DrainTimeout = s, cmp.Or(c.zone, "UTC"), c.drainTimeout
 	if s != nil { // remote workers handle only the tasks they are authorized for
 		p.Handlers = maps.Clone(c.Handlers)
-		p.Handlers[reconcile.StepsTask] = withBroadcast(handler(graphHandler(declareFileSteps)))
+		p.Handlers[reconcile.StepsTask] = withBroadcast(handler(graphHandler(declareFileSteps), workflowHandler))
 	}
 	c.applyStubs(&p.Registry)
 	p.Declare = func(ctx context.Context) error {

@@ -201,6 +201,7 @@ func newEnqueue(ctx context.Context, calls []Call, maxPayload int, fromLocalHand
 		*n = store.NewRun{
 			ID: set.id, Spec: spec, Input: c.input, Unique: c.unique(), Key: c.key(), Meta: c.meta(),
 			Tried: set.tried, Trace: set.trace, ByName: set.byName(), Debounce: c.storedDebounce(), InputSchedule: set.inputSchedule, Tick: set.tick,
+			ChosenAttempts: set.chosenAttempts(),
 		}
 		n.Clock, n.Due = set.due()
 	}

@@ -45,8 +45,8 @@ func (c inputChecker) decodes(input []byte) error {
 // handler adapts a typed function to the worker. Like all generic code of this package,
 // it is compiled again for each type in each importing package, so it only converts values
 // and leaves the logic to plain functions.
-func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handler {
-	h := newHandlerState(reflect.TypeFor[In]())
+func handler[In, Out any](f func(context.Context, In) (Out, error), kind handlerKind) worker.Handler {
+	h := newHandlerState(reflect.TypeFor[In](), kind)
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		var in In
 		var out Out
@@ -66,21 +66,43 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 	}
 }
 
+// A handlerKind tells what a handler's registration reveals about its runs.
+type handlerKind uint8
+
+const (
+	anyHandler      handlerKind = iota // a run is a workflow once it declares a step
+	workflowHandler                    // every run is a workflow
+)
+
 // A handlerState is shared by the attempts of one handler.
 type handlerState struct {
+	kind      handlerKind
 	inputType reflect.Type
 	decode    func(data []byte, v any) (plain bool, err error)
 	warner    unknownFieldWarner
 	watcher   workflow.Watcher
 }
 
-func newHandlerState(inputType reflect.Type) *handlerState {
-	return &handlerState{inputType: inputType, decode: fastjson.Decoder(inputType)}
+func newHandlerState(inputType reflect.Type, kind handlerKind) *handlerState {
+	return &handlerState{kind: kind, inputType: inputType, decode: fastjson.Decoder(inputType)}
 }
 
 // runAttempt decodes the input of x into the value that in points to, and invokes call.
 // If that succeeds, result returns its stored result.
 func runAttempt(ctx context.Context, x *worker.Execution, h *handlerState, in any, call func(context.Context) error, result func(context.Context) ([]byte, error)) ([]byte, error) {
+	succeeded := false
+	if workflow.LiftsOwnLimit(x) {
+		if steps := x.Run().Steps(); steps != nil && steps.Added > 0 {
+			liftAttemptLimit(ctx, x)
+		} else {
+			defer func() {
+				if !succeeded {
+					liftBeforeFirstStep(ctx, x, h.kind)
+				}
+			}()
+		}
+	}
+
 	input, err := resolveInput(ctx, x)
 	if err != nil {
 		return nil, err
@@ -117,7 +139,8 @@ func runAttempt(ctx context.Context, x *worker.Execution, h *handlerState, in an
 		_, _ = currentWorkflow(ctx) // cancel steps that an earlier release declared and this one does not
 	}
 	err = callHandler(ctx, x, &h.watcher, call)
-	if steps, ok := x.Flow(nil).(*workflowAttempt); ok {
+	steps, isWorkflow := x.Flow(nil).(*workflowAttempt)
+	if isWorkflow {
 		var continued bool
 		if continued, err = steps.finish(ctx, err); continued {
 			return nil, nil
@@ -128,6 +151,11 @@ func runAttempt(ctx context.Context, x *worker.Execution, h *handlerState, in an
 	}
 	if err != nil {
 		return nil, handlerError(x, err)
+	}
+
+	succeeded = true
+	if isWorkflow {
+		return steps.CheckResult(result(ctx))
 	}
 	return result(ctx)
 }

@@ -17,7 +17,7 @@ func WithHandler[In, Out any](task Task[In, Out], f func(ctx context.Context, in
 	if f == nil {
 		return errorOption(fmt.Errorf("handler of task %q is nil: %w", task.name, ErrInvalid))
 	}
-	return handlerOption(task.name, task.base, handler(f), newInputChecker[In, Out]())
+	return handlerOption(task.name, task.base, handler(f, anyHandler), newInputChecker[In, Out]())
 }
 
 // WithFunc registers the handler for a task without a result; see [NewJob].

@@ -43,6 +43,7 @@ type runSettings struct {
 	attempts    uint32 // as passed to [Retry] in the last list of options, or 0
 
 	replacedAttempts uint32 // the limit before a [Backoff] that set only other fields, or 0
+	choseLimit       bool   // an option set the attempt limit, even if to the default
 
 	own store.ByName // which options were set; see [runSettings.byName]
 
@@ -98,6 +99,9 @@ func parsedOptions(values runspec.OptionValues) RunOption {
 		t, _, err := values.Apply(nil, current)
 		s.check(err)
 		s.setTemplate(t)
+		if attempts, _ := values["attempts"].(uint32); attempts != 0 {
+			s.choseLimit = true
+		}
 
 		// These options also reject reserved names.
 		if queue, _ := values["queue"].(string); queue != "" {
@@ -117,6 +121,9 @@ func (s *runSettings) setTemplate(t runspec.RunTemplate) {
 		s.debounce = &store.Debounce{Key: t.DebounceKey, Delay: t.DebounceDelay}
 	}
 }
+
+// chosenAttempts returns [store.NewRun].ChosenAttempts. Any other limit is evidently a choice.
+func (s *runSettings) chosenAttempts() bool { return s.choseLimit && runspec.HasDefaultLimit(&s.spec) }
 
 // due returns when the run is due. If [At] was used, the result is [store.Wall] and
 // a Unix time. Otherwise it is [store.Elapsed] and a delay. Both are in nanoseconds.
@@ -309,6 +316,8 @@ const NoJitter = 1e-300
 // Backoff configures retries. Retry n waits min(Initial × Factorⁿ⁻¹, Max),
 // reduced by a random fraction of up to Jitter. Zero fields use their defaults.
 //
+// With [WithEdition], a workflow and its task steps have no attempt limit unless Attempts is set.
+//
 // Worker crashes have their own counter. A run fails after three crashes that it
 // caused, or after Attempts crashes if that is fewer or it was alone in its process.
 // Other losses of its worker rarely fail it. After a crash, check the run's side effects
@@ -336,7 +345,7 @@ func Retry(b Backoff) RunOption {
 		if b.Attempts != 0 || b == (Backoff{}) {
 			s.replacedAttempts = 0
 		}
-		s.spec.Retry, s.attempts = retry, b.Attempts
+		s.spec.Retry, s.attempts, s.choseLimit = retry, b.Attempts, b.Attempts != 0
 		if s.own = s.own&^store.OwnAttempts | store.OwnRetry; b.Attempts > 1 {
 			s.own |= store.OwnAttempts
 		}

@@ -291,7 +291,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 		return RunID{}, opError(err, "repeat run %v", id)
 	}
 
-	set := &runSettings{spec: *r.Spec}
+	set := &runSettings{spec: *runspec.AsDeclared(r.Spec), choseLimit: r.Spec.ChosenAttempts}
 	set.spec.Key = r.Key // the shared spec omits the key
 	if limit, _ := r.Timeout(); limit != 0 {
 		set.spec.Timeout = limit // preserve the schedule's default timeout
@@ -316,7 +316,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 
 func callFromStored(spec *store.Spec, n *store.NewRun) Call {
 	set := &runSettings{spec: *spec, raw: spec.Copy().Encode(), unique: n.Unique, meta: n.Meta, id: n.ID, tried: n.Tried, trace: n.Trace, debounce: n.Debounce, own: n.ByName}
-	set.spec.Key = n.Key
+	set.spec.Key, set.choseLimit = n.Key, n.ChosenAttempts
 	if n.Clock == store.Wall {
 		set.at = time.Unix(0, n.Due)
 	} else {

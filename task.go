@@ -414,7 +414,7 @@ func hostDefaults(ctx context.Context, task string) *store.TaskDefaults {
 
 // asDefaults converts the settings of a task to the form in which they are registered.
 func (s *runSettings) asDefaults() *store.TaskDefaults {
-	d := &store.TaskDefaults{Task: s.spec.Task, Meta: s.meta, Unique: s.unique}
+	d := &store.TaskDefaults{Task: s.spec.Task, Meta: s.meta, Unique: s.unique, ChosenAttempts: s.chosenAttempts()}
 	if builtIn := runspec.Default(d.Task); !bytes.Equal(s.spec.Encode(), builtIn.Encode()) {
 		d.Spec = s.spec.Copy()
 	}
@@ -435,6 +435,7 @@ func taskWithDefaults(name string, d *store.TaskDefaults) Task[json.RawMessage, 
 	s := newSettings(name)
 	if d != nil {
 		s.setTemplate(runspec.TemplateOf(d))
+		s.choseLimit = d.ChosenAttempts
 		if d.Clock == store.Wall {
 			s.at = time.Unix(0, d.Due)
 		} else {

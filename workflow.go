@@ -272,7 +272,7 @@ func WithGraph[In, Out any](task Task[In, Out], f func(ctx context.Context, in I
 	if f == nil {
 		return errorOption(fmt.Errorf("workflow of task %q is nil: %w", task.name, ErrInvalid))
 	}
-	return handlerOption(task.name, task.base, handler(graphHandler(f)), newInputChecker[In, Out]())
+	return handlerOption(task.name, task.base, handler(graphHandler(f), workflowHandler), newInputChecker[In, Out]())
 }
 
 // graphHandler adapts a function that returns a future to an ordinary handler.

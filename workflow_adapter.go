@@ -242,7 +242,7 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call *Call, 
 	if !set.at.IsZero() {
 		o.step.At = set.at.UnixNano()
 	}
-	n = store.NewStep{Run: detach.Run(store.NewRun{Key: set.spec.Key, Meta: set.meta, ByName: set.byName()}), Step: o.step}
+	n = store.NewStep{Run: detach.Run(store.NewRun{Key: set.spec.Key, Meta: set.meta, ByName: set.byName(), ChosenAttempts: set.chosenAttempts()}), Step: o.step}
 	if n.Run.ByName != 0 && f.client.Codec() != nil {
 		n.Run.ByName |= store.OwnIdentity
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/store"
@@ -58,6 +59,9 @@ func (c *Config) NewPool(cfg worker.Config) (*worker.Pool, error) {
 	workerbridge.SetEdition(pool, c.Edition)
 	return pool, nil
 }
+
+// Follows reports whether rule applies in this process.
+func (n *Node) Follows(rule edition.Rule) bool { return n.cfg.Edition.Has(rule) }
 
 // Middleware wraps each attempt. next calls the handler.
 type Middleware = func(ctx context.Context, next func(ctx context.Context) error) error

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/node"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
@@ -264,6 +265,10 @@ func (o *Operation) planLocked(from *store.Spec) *plan {
 		clear(o.plans)
 	}
 	p := newPlan(o.change, from, task)
+	if p.to.ChosenAttempts && from.Retry.Attempts == p.to.Retry.Attempts && !o.node.Follows(edition.UnlimitedWorkflowAttempts) {
+		p.to = p.to.Copy()
+		p.to.ChosenAttempts = from.ChosenAttempts // without the rule, choosing the default changes nothing
+	}
 	o.plans[string(key)] = p
 	return p
 }

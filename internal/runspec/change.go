@@ -23,6 +23,8 @@ type Change struct {
 	values   OptionValues
 	fromTask []string
 	text     string
+
+	defaultLimit bool // the value of attempts is a default that nobody chose
 }
 
 // NewChange validates a change that sets values and takes the options named in fromTask from each
@@ -118,7 +120,25 @@ func (c *Change) Apply(spec *store.Spec, task *store.TaskDefaults) *store.Spec {
 		t.Retry.Initial = min(t.Retry.Initial, t.Retry.Max)
 	}
 	t.Retry.Max = max(t.Retry.Max, t.Retry.Initial)
+	setLimitOrigin(t.Spec, spec, c.choosesLimit(task))
 	return t.Spec
+}
+
+// WithDefaultLimit returns a copy of c whose value of attempts, if any, only completes a
+// retry policy in which the caller left it out.
+func (c *Change) WithDefaultLimit() *Change {
+	clone := *c
+	clone.defaultLimit = true
+	return &clone
+}
+
+// choosesLimit reports whether c sets attempts to a value that the operator chose, or
+// to a default value that task chose.
+func (c *Change) choosesLimit(task *store.TaskDefaults) bool {
+	if slices.Contains(c.fromTask, "attempts") {
+		return task.ChosenAttempts
+	}
+	return c.values["attempts"] != nil && !c.defaultLimit
 }
 
 // WithTaskOptions returns a copy of spec with the named [Changeable] options of task. It keeps the

@@ -181,7 +181,7 @@ func (c *connection) sourceOf(r *store.Run, target copyTarget) store.Delegation 
 // newCopy omits what the hub has already applied: uniqueness, debouncing and labels.
 func (c *connection) newCopy(a *assignment, checkpoint []byte) *store.Run {
 	r := a.run
-	spec := r.Spec.Copy()
+	spec := runspec.AsDeclared(r.Spec)
 	spec.Labels = runspec.ReplaceLabel(defaultLabels(c.Node, spec.Task), store.SiteLabel)
 	spec.Retain = max(spec.Retain, copyRetention)
 	spec.RetainFailed = max(spec.RetainFailed, spec.Retain)

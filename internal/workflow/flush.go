@@ -138,6 +138,7 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 	if b.sent > 0 {
 		add.Steps = slices.Clone(b.steps[:b.sent])
 	}
+	add.LiftAttempts = len(add.Steps) > 0 && t.liftsLimitsLocked()
 	all, count := add.Steps, len(add.Steps)
 	if len(b.resumeAfter) > 0 { // resumed children may need the new steps
 		all = slices.Concat(all, b.resumeAfter)

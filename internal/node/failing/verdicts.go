@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -54,7 +55,7 @@ func Judge(r *replica.Replica, schedules ...string) Verdicts {
 	verdicts := make(Verdicts)
 	wall, elapsed := r.LeaderNow()
 	for f := range cluster.Walk(r.Raft(), (*store.State).FailingTasks) {
-		if keepsFailing(&f, wall, elapsed) {
+		if keepsFailing(&f, wall, elapsed) || hasStuckRuns(r, f.Task) {
 			verdicts[Job{Task: f.Task}] = Verdict{Retries: &f}
 		}
 	}
@@ -121,6 +122,13 @@ func keepsFailing(f *store.Failing, wall, elapsed int64) bool {
 	}
 	waited := wall + min(f.RetryAt-elapsed, 0) - f.First
 	return f.Failures >= 2 && (f.Last-f.First >= int64(store.LongFailure) || f.RetryAt != 0 && waited >= int64(MaxWait))
+}
+
+// hasStuckRuns reports whether a run of task keeps failing under a lifted attempt limit. One is
+// enough even if others succeed, because it never fails, so nothing else would report it.
+func hasStuckRuns(r *replica.Replica, task string) (found bool) {
+	r.View(func(st *store.State) { found = storeops.Table.HasStuckRuns(st, task) })
+	return found
 }
 
 // DelayedRuns yields the unfinished runs of sc that are older than [store.LongFailure],

@@ -239,8 +239,8 @@ func (r *Replica) CanStoreDefaults(ctx context.Context) (bool, error) {
 	return err == nil, err
 }
 
-// StorableDefaults returns c, without the edition and the descriptions of commands and
-// handlers that some node cannot store yet. c may be nil.
+// StorableDefaults returns c, without the edition, the chosen limits and the descriptions of
+// commands and handlers that some node cannot store yet. c may be nil.
 func (r *Replica) StorableDefaults(ctx context.Context, c *store.SetDefaults) *store.SetDefaults {
 	closed := r.ClosedDefaultsGates(ctx, c)
 	if len(closed) == 0 {
@@ -251,7 +251,9 @@ func (r *Replica) StorableDefaults(ctx context.Context, c *store.SetDefaults) *s
 	plain.Edition = 0 // its gate is the last to open
 	plain.Tasks = slices.Clone(c.Tasks)
 	for i := range plain.Tasks {
-		switch d := &plain.Tasks[i]; {
+		d := &plain.Tasks[i]
+		d.ChosenAttempts = false // likewise
+		switch {
 		case closed[0] == format.CommandInfo:
 			d.Command, d.Handler = nil, nil
 		case closed[0] == format.HandlerInfo:
@@ -279,6 +281,7 @@ func (r *Replica) ClosedDefaultsGates(ctx context.Context, c *store.SetDefaults)
 	check(format.CommandInfo, anyTask(func(d store.TaskDefaults) bool { return d.Command != nil }))
 	check(format.HandlerInfo, anyTask(func(d store.TaskDefaults) bool { return d.Handler != nil }))
 	check(format.NullableFields, anyTask(func(d store.TaskDefaults) bool { return d.Handler != nil && len(d.Handler.Nullable) > 0 }))
+	check(format.LiftedAttempts, anyTask(func(d store.TaskDefaults) bool { return d.ChosenAttempts }))
 	check(format.SessionEditions, c.Edition != 0)
 	return closed
 }
