@@ -27,6 +27,7 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 
 	s.queueTable.usage.sweep()
 	s.expireOmittedSteps()
+	s.expireUnawaited()
 	s.expireExits()
 	s.expireKeptNotices()
 	clear(s.events)

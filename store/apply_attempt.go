@@ -304,6 +304,7 @@ func (h *attemptCommandHandler) reschedule(r, n *Run, outcome Outcome, delay int
 func (h *attemptCommandHandler) requeue(r, n *Run, outcome Outcome) {
 	h.runs.requeue(r, n, outcome)
 	h.finalizer.cancelIfOrphaned(n.ID)
+	h.finalizer.cancelIfBranchCanceled(n.ID, outcome)
 	if n.DebounceState() != nil {
 		h.finalizer.cancelIfSuperseded(n.ID)
 	}

@@ -131,6 +131,7 @@ func (h *enqueueCommandHandler) retryPaused(c *RunCommand) Result {
 	st := n.editSteps()
 	st.FailurePause, st.Follow, st.Failed, st.FailedTyped = nil, RunID{}, "", nil
 	st.Logged = 0 // the handler may take another path
+	st.Unawaited = nil
 	w, requested := *r.Waits(), c.Row.Waits()
 	w.Causes, w.Forced, w.ForcedIn = requested.Causes, requested.Forced, requested.ForcedIn
 	st.Waits = w.cloneForRetry()
@@ -151,6 +152,9 @@ func (h *enqueueCommandHandler) retryPaused(c *RunCommand) Result {
 			continued.Step = new(*step.Step)
 			continued.Step.More = step.Step.More.Clone()
 			continued.Step.More.Resumed = n.More.Revived
+			if !step.Becomes().Final() && !step.awaitsSiteCancel() { // it was spared, and the replay may not cancel it again
+				continued.Step.More.BranchCanceled = false
+			}
 			h.runs.replace(step, &continued)
 		}
 	}

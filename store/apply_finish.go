@@ -222,6 +222,7 @@ func (f *runFinalizer) finalize(r, n *Run, outcome Outcome, at int64) {
 	}
 	f.runs.streams.finish(n)
 	f.recordKeyOutcome(n)
+	f.noteUnawaited(n)
 	f.history.chains.forget(n.ID)
 	next := f.buildSuccessor(n)
 	seg := f.history.addRun(n, f.runs.retentionOf(n))
@@ -327,7 +328,7 @@ func (f *runFinalizer) cancelSteps(group *workflowStepSet, limit int) (remaining
 		switch {
 		case r == nil, f.cleaningUp(r), r.awaitsSiteCancel():
 			continue
-		case r.hasStarted() && f.neededByCleanup(r):
+		case r.hasStarted() && !r.Step.held() && f.neededByCleanup(r):
 			f.expedite(r, false) // compensation is waiting for these last attempts
 			f.endBlockingPauses(id)
 			continue

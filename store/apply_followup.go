@@ -58,6 +58,7 @@ func (f *runFinalizer) stepFinished(n *Run) {
 		f.propagateToOwner(n)
 	}
 	f.countFailedStep(n)
+	f.recordUnawaited(n)
 	f.notifyParent(n)
 	n.Step.node = nil
 }
@@ -71,6 +72,9 @@ func (f *runFinalizer) skip(r *Run, reason string, typed *TypedErrors) {
 }
 
 func (f *runFinalizer) unblock(r *Run) {
+	if r.Step.held() {
+		return
+	}
 	if r.Step != nil && r.Step.skipsExecution() {
 		f.finishInherited(r)
 		return
@@ -145,7 +149,7 @@ func (f *runFinalizer) notifyParent(n *Run) {
 	st := parent.Steps()
 	suppliesResult := st.Follow == n.ID && n.State == Succeeded
 	requiredFailed := n.State != Succeeded && st.Failed == "" && !st.hasOwnResult() &&
-		(st.Follow == n.ID || n.State != Skipped && !n.Step.Optional && n.Step.When == StepNow && st.Ending <= Succeeded)
+		(st.Follow == n.ID || n.State != Skipped && !n.Step.Optional && !n.endedWithBranch() && n.Step.When == StepNow && st.Ending <= Succeeded)
 	cleanupFailed := n.State != Succeeded && n.State != Skipped && n.Step.When != StepNow && parent.More.errorBytes() < maxCleanupErrorBytes
 	if suppliesResult || requiredFailed || cleanupFailed {
 		next := parent.mutableCopy()

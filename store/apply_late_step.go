@@ -1,6 +1,10 @@
 package store
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
+)
 
 // A canceled run can finish before its handler returns: after [StopTimeout] if it
 // has pending cleanup or [Run.AwaitsHandler] holds, and otherwise at once. Steps that
@@ -24,6 +28,16 @@ func SurvivesCancel(steps []NewStep) bool {
 // canceled or timed-out run may, so that it can register cleanup for its work.
 func (r *Run) AcceptsLateSteps(fence uint64) bool {
 	return fence != 0 && r.Fence == fence && (r.Becomes() == Canceled || r.Becomes() == Failed && r.More != nil && r.More.TimedOut)
+}
+
+// replacesInputLate reports whether a gives a cleanup step the input with which a canceled or
+// timed-out handler has declared it.
+func (h *workflowStepCommandHandler) replacesInputLate(a *AddSteps) bool {
+	if a.Waits == nil || a.Waits.Cleanup == nil || len(a.Steps) > 0 || !format.DeferredCleanup.Open(h) {
+		return false
+	}
+	r := h.runs.LiveRun(a.Run)
+	return r != nil && r.AcceptsLateSteps(a.Fence)
 }
 
 // targetRun returns the workflow run to which the command adds steps. If the

@@ -20,13 +20,17 @@ func (s *stateMachineContext) recordOmittedStep(r *Run, step OmittedStep) {
 		return
 	}
 	step.Task, step.Run, step.Until = r.Spec.Task, r.ID, s.after(int64(omittedStepLifetime))
-	step.Error = strings.Clone(strings.ToValidUTF8(step.Error[:min(len(step.Error), maxOmittedErrorBytes)], ""))
+	step.Error = cutNoticeText(step.Error)
 
 	list := slices.DeleteFunc(slices.Clone(s.meta.Omitted), func(o OmittedStep) bool {
 		return o.Task == step.Task && o.Unordered == step.Unordered && o.Repeated == step.Repeated && o.Blocked == step.Blocked
 	})
 	list = append(list, step)
 	s.meta.Omitted = list[max(len(list)-maxOmittedSteps, 0):]
+}
+
+func cutNoticeText(text string) string {
+	return strings.Clone(strings.ToValidUTF8(text[:min(len(text), maxOmittedErrorBytes)], ""))
 }
 
 func (s *stateMachineContext) expireOmittedSteps() {

@@ -17,6 +17,10 @@ type workflowStepCommandHandler struct {
 }
 
 func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
+	if h.replacesInputLate(a) {
+		h.replaceCleanupInput(a.Run, a.Waits.Cleanup)
+		return Result{}
+	}
 	r, code := h.targetRun(a)
 	if code != OK {
 		return Result{Code: code, Run: a.Run}
@@ -57,6 +61,7 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	st, updatesWaits := n.editSteps(), a.Waits != nil && r.State == Running
 	if updatesWaits {
 		st.updateWaits(a.Waits)
+		st.updateUnreceived(r.Waits(), h.meta.Elapsed)
 	} else if a.Waits != nil { // the failures that led to these steps stay handled
 		st.updateWaits(&WaitUpdate{Handled: a.Waits.Handled, Causes: r.Waits().Causes, Unread: a.Waits.Unread})
 	}
@@ -71,6 +76,7 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	} else {
 		h.runs.publish(r, &n, EventSteps)
 	}
+	hold := h.childrenToHold(a.Waits)
 	if updatesWaits {
 		h.updateWaitSteps(r.ID, a.Waits)
 		h.recordOmittedStep(r, OmittedStep{Error: a.Waits.Omitted})
@@ -101,6 +107,9 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	}
 	h.finishInheritedSteps(a.Steps)
 	h.failOversizedSteps(a.Steps, specs)
+	if updatesWaits {
+		h.updateBranchSteps(r.ID, hold, a.Waits)
+	}
 	if r.State.Final() {
 		h.finalizer.startNextCleanupRetry(r.ID)
 	}
@@ -226,7 +235,7 @@ func (h *workflowStepCommandHandler) addStep(n *NewStep, spec *Spec, group *work
 	}
 	h.continueExecution(r, n)
 	unmet := h.stepIndex.addDependencies(node, n.Open())
-	if unmet == 0 && step.When == StepNow && !step.skipsExecution() {
+	if unmet == 0 && step.When == StepNow && !step.skipsExecution() && !step.held() {
 		h.finalizer.makeDue(r)
 	}
 	h.runs.publish(nil, r, EventEnqueued)

@@ -146,6 +146,7 @@ func (p *BranchProgress) clone() *BranchProgress {
 		return nil
 	}
 	n := &BranchProgress{LastStep: p.LastStep, Provisional: slices.Concat(p.Provisional)}
+	n.Failed = slices.Concat(p.Failed[:min(len(p.Failed), maxUnreceived)])
 	for i := range n.Provisional {
 		n.Provisional[i].Cleanup = slices.Concat(n.Provisional[i].Cleanup)
 	}
@@ -202,6 +203,7 @@ func (f *runFinalizer) resumeChild(n *Run) {
 	parent, step := f.runs.LiveRun(n.Step.Parent), *n.Step
 	step.More, step.node = step.More.Clone(), f.stepIndex.ensure(n.ID).parent
 	step.More.Resumed, n.Step = parent.More.Revived, &step
+	step.More.BranchCanceled, step.More.Held = false, false
 	f.runs.publish(nil, n, EventRescheduled)
 	f.updateSteps(parent, func(st *Steps) {
 		w := st.editWaits()

@@ -17,6 +17,14 @@ var _ = storebridge.Register(&storebridge.StoreOperations[State, Image, Run, Spe
 	MayLiftAttempts: (*Run).mayLiftAttempts,
 	HasStuckRuns:    hasStuckRuns,
 
+	Unreceived: func(r *Run) (failure string, since int64, final bool) {
+		if oldest, final := oldestUnreceived(r); oldest != nil {
+			return oldest.Error, oldest.Since, final
+		}
+		return "", 0, false
+	},
+	WithUnreceived: func(s *State) iter.Seq[*Run] { return s.runTable.withUnreceived() },
+
 	NextTakeover: nextTakeover,
 	ReviewPlacements: func(s *State, presence func(uint64) storebridge.Presence) ([]storebridge.PlacementVerdict, bool) {
 		return s.sessionTable.reviewPlacements(presence)

@@ -195,6 +195,11 @@ var features = append([]versionGatedFeature{
 	{"recording the progress of branches", format.Branches.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && (c.Steps.Waits.Branches != nil || c.Steps.Waits.Cleanup != nil)
 	}},
+	{"canceling the steps of a branch", format.BranchCancellation.Level(), usesBranchCancellation},
+	{"recording a deferred cleanup step", format.DeferredCleanup.Level(), addsStep(func(s *Step) bool { return s.More != nil && s.More.Deferred })},
+	{"recording a failed branch", format.UnreceivedFailures.Level(), func(c *Command) bool {
+		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Branches != nil && len(c.Steps.Waits.Branches.Failed) > 0
+	}},
 	{"starting a replay over", format.ReplayStartsOver.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.StartedOver != 0
 	}},

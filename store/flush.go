@@ -141,6 +141,10 @@ type Meta struct {
 
 	Omitted []OmittedStep `msg:"om,omitempty"` // oldest first; immutable; level 3
 
+	// Unawaited holds the latest workflow of each task that succeeded with [Steps].Unawaited. It
+	// is like Omitted, and requires level 10.
+	Unawaited []OmittedStep `msg:"ua,omitempty" json:",omitempty"`
+
 	Kept []KeptResultNotice `msg:"kr,omitempty"` // oldest first; immutable; level 6
 
 	Crashing []TaskCrashes `msg:"cr,omitempty"` // sorted by task; immutable; level 4

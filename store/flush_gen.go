@@ -263,8 +263,8 @@ func (z Arrived) Msgsize() (s int) {
 func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(34)
-	var zb0001Mask uint64 /* 34 bits */
+	zb0001Len := uint32(35)
+	var zb0001Mask uint64 /* 35 bits */
 	_ = zb0001Mask
 	if z.Record == 0 {
 		zb0001Len--
@@ -322,49 +322,53 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.Kept == nil {
+	if z.Unawaited == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000
 	}
-	if z.Crashing == nil {
+	if z.Kept == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000
 	}
-	if z.Exits == nil {
+	if z.Crashing == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000
 	}
-	if z.Losses == nil {
+	if z.Exits == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000
 	}
-	if z.Cluster == "" {
+	if z.Losses == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000
 	}
-	if z.Nodes == nil {
+	if z.Cluster == "" {
 		zb0001Len--
 		zb0001Mask |= 0x10000000
 	}
-	if z.Origin == nil {
+	if z.Nodes == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000
 	}
-	if z.RestoredHub == false {
+	if z.Origin == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000
 	}
-	if z.Unchecked == nil {
+	if z.RestoredHub == false {
 		zb0001Len--
 		zb0001Mask |= 0x80000000
 	}
-	if z.Digest == 0 {
+	if z.Unchecked == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000
 	}
-	if z.Legacy == nil {
+	if z.Digest == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x200000000
+	}
+	if z.Legacy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x400000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -508,42 +512,54 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x800000) == 0 { // if not omitted
-			// string "kr"
-			o = append(o, 0xa2, 0x6b, 0x72)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.Kept)))
-			for za0002 := range z.Kept {
-				o, err = z.Kept[za0002].MarshalMsg(o)
+			// string "ua"
+			o = append(o, 0xa2, 0x75, 0x61)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Unawaited)))
+			for za0002 := range z.Unawaited {
+				o, err = z.Unawaited[za0002].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Kept", za0002)
+					err = msgp.WrapError(err, "Unawaited", za0002)
 					return
 				}
 			}
 		}
 		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
-			// string "cr"
-			o = append(o, 0xa2, 0x63, 0x72)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.Crashing)))
-			for za0003 := range z.Crashing {
-				o, err = z.Crashing[za0003].MarshalMsg(o)
+			// string "kr"
+			o = append(o, 0xa2, 0x6b, 0x72)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Kept)))
+			for za0003 := range z.Kept {
+				o, err = z.Kept[za0003].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Crashing", za0003)
+					err = msgp.WrapError(err, "Kept", za0003)
 					return
 				}
 			}
 		}
 		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
-			// string "ex"
-			o = append(o, 0xa2, 0x65, 0x78)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.Exits)))
-			for za0004 := range z.Exits {
-				o, err = z.Exits[za0004].MarshalMsg(o)
+			// string "cr"
+			o = append(o, 0xa2, 0x63, 0x72)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Crashing)))
+			for za0004 := range z.Crashing {
+				o, err = z.Crashing[za0004].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Exits", za0004)
+					err = msgp.WrapError(err, "Crashing", za0004)
 					return
 				}
 			}
 		}
 		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
+			// string "ex"
+			o = append(o, 0xa2, 0x65, 0x78)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Exits)))
+			for za0005 := range z.Exits {
+				o, err = z.Exits[za0005].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Exits", za0005)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
 			// string "ls"
 			o = append(o, 0xa2, 0x6c, 0x73)
 			if z.Losses == nil {
@@ -556,24 +572,24 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendString(o, z.Cluster)
 		}
-		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Nodes)))
-			for za0005 := range z.Nodes {
-				o, err = z.Nodes[za0005].MarshalMsg(o)
+			for za0006 := range z.Nodes {
+				o, err = z.Nodes[za0006].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Nodes", za0005)
+					err = msgp.WrapError(err, "Nodes", za0006)
 					return
 				}
 			}
 		}
-		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			if z.Origin == nil {
@@ -588,29 +604,29 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.Origin.Index)
 			}
 		}
-		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
 			// string "rh"
 			o = append(o, 0xa2, 0x72, 0x68)
 			o = msgp.AppendBool(o, z.RestoredHub)
 		}
-		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
 			// string "us"
 			o = append(o, 0xa2, 0x75, 0x73)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Unchecked)))
-			for za0006 := range z.Unchecked {
-				o, err = z.Unchecked[za0006].MarshalMsg(o)
+			for za0007 := range z.Unchecked {
+				o, err = z.Unchecked[za0007].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Unchecked", za0006)
+					err = msgp.WrapError(err, "Unchecked", za0007)
 					return
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
 			// string "dg"
 			o = append(o, 0xa2, 0x64, 0x67)
 			o = msgp.AppendUint64(o, z.Digest)
 		}
-		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			if z.Legacy == nil {
@@ -840,60 +856,79 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
-		case "kr":
+		case "ua":
 			var zb0003 uint32
 			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Unawaited")
+				return
+			}
+			if cap(z.Unawaited) >= int(zb0003) {
+				z.Unawaited = (z.Unawaited)[:zb0003]
+			} else {
+				z.Unawaited = make([]OmittedStep, zb0003)
+			}
+			for za0002 := range z.Unawaited {
+				bts, err = z.Unawaited[za0002].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Unawaited", za0002)
+					return
+				}
+			}
+		case "kr":
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Kept")
 				return
 			}
-			if cap(z.Kept) >= int(zb0003) {
-				z.Kept = (z.Kept)[:zb0003]
+			if cap(z.Kept) >= int(zb0004) {
+				z.Kept = (z.Kept)[:zb0004]
 			} else {
-				z.Kept = make([]KeptResultNotice, zb0003)
+				z.Kept = make([]KeptResultNotice, zb0004)
 			}
-			for za0002 := range z.Kept {
-				bts, err = z.Kept[za0002].UnmarshalMsg(bts)
+			for za0003 := range z.Kept {
+				bts, err = z.Kept[za0003].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Kept", za0002)
+					err = msgp.WrapError(err, "Kept", za0003)
 					return
 				}
 			}
 		case "cr":
-			var zb0004 uint32
-			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Crashing")
 				return
 			}
-			if cap(z.Crashing) >= int(zb0004) {
-				z.Crashing = (z.Crashing)[:zb0004]
+			if cap(z.Crashing) >= int(zb0005) {
+				z.Crashing = (z.Crashing)[:zb0005]
 			} else {
-				z.Crashing = make([]TaskCrashes, zb0004)
+				z.Crashing = make([]TaskCrashes, zb0005)
 			}
-			for za0003 := range z.Crashing {
-				bts, err = z.Crashing[za0003].UnmarshalMsg(bts)
+			for za0004 := range z.Crashing {
+				bts, err = z.Crashing[za0004].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Crashing", za0003)
+					err = msgp.WrapError(err, "Crashing", za0004)
 					return
 				}
 			}
 		case "ex":
-			var zb0005 uint32
-			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0006 uint32
+			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Exits")
 				return
 			}
-			if cap(z.Exits) >= int(zb0005) {
-				z.Exits = (z.Exits)[:zb0005]
+			if cap(z.Exits) >= int(zb0006) {
+				z.Exits = (z.Exits)[:zb0006]
 			} else {
-				z.Exits = make([]ProcessExit, zb0005)
+				z.Exits = make([]ProcessExit, zb0006)
 			}
-			for za0004 := range z.Exits {
-				bts, err = z.Exits[za0004].UnmarshalMsg(bts)
+			for za0005 := range z.Exits {
+				bts, err = z.Exits[za0005].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Exits", za0004)
+					err = msgp.WrapError(err, "Exits", za0005)
 					return
 				}
 			}
@@ -921,21 +956,21 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "m":
-			var zb0006 uint32
-			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0007 uint32
+			zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Nodes")
 				return
 			}
-			if cap(z.Nodes) >= int(zb0006) {
-				z.Nodes = (z.Nodes)[:zb0006]
+			if cap(z.Nodes) >= int(zb0007) {
+				z.Nodes = (z.Nodes)[:zb0007]
 			} else {
-				z.Nodes = make([]NodeRecord, zb0006)
+				z.Nodes = make([]NodeRecord, zb0007)
 			}
-			for za0005 := range z.Nodes {
-				bts, err = z.Nodes[za0005].UnmarshalMsg(bts)
+			for za0006 := range z.Nodes {
+				bts, err = z.Nodes[za0006].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Nodes", za0005)
+					err = msgp.WrapError(err, "Nodes", za0006)
 					return
 				}
 			}
@@ -950,14 +985,14 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Origin == nil {
 					z.Origin = new(Origin)
 				}
-				var zb0007 uint32
-				zb0007, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0008 uint32
+				zb0008, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Origin")
 					return
 				}
-				for zb0007 > 0 {
-					zb0007--
+				for zb0008 > 0 {
+					zb0008--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Origin")
@@ -992,21 +1027,21 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "us":
-			var zb0008 uint32
-			zb0008, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0009 uint32
+			zb0009, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Unchecked")
 				return
 			}
-			if cap(z.Unchecked) >= int(zb0008) {
-				z.Unchecked = (z.Unchecked)[:zb0008]
+			if cap(z.Unchecked) >= int(zb0009) {
+				z.Unchecked = (z.Unchecked)[:zb0009]
 			} else {
-				z.Unchecked = make([]UncheckedSite, zb0008)
+				z.Unchecked = make([]UncheckedSite, zb0009)
 			}
-			for za0006 := range z.Unchecked {
-				bts, err = z.Unchecked[za0006].UnmarshalMsg(bts)
+			for za0007 := range z.Unchecked {
+				bts, err = z.Unchecked[za0007].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Unchecked", za0006)
+					err = msgp.WrapError(err, "Unchecked", za0007)
 					return
 				}
 			}
@@ -1076,16 +1111,20 @@ func (z *Meta) Msgsize() (s int) {
 		s += z.Omitted[za0001].Msgsize()
 	}
 	s += 3 + msgp.ArrayHeaderSize
-	for za0002 := range z.Kept {
-		s += z.Kept[za0002].Msgsize()
+	for za0002 := range z.Unawaited {
+		s += z.Unawaited[za0002].Msgsize()
 	}
 	s += 3 + msgp.ArrayHeaderSize
-	for za0003 := range z.Crashing {
-		s += z.Crashing[za0003].Msgsize()
+	for za0003 := range z.Kept {
+		s += z.Kept[za0003].Msgsize()
 	}
 	s += 3 + msgp.ArrayHeaderSize
-	for za0004 := range z.Exits {
-		s += z.Exits[za0004].Msgsize()
+	for za0004 := range z.Crashing {
+		s += z.Crashing[za0004].Msgsize()
+	}
+	s += 3 + msgp.ArrayHeaderSize
+	for za0005 := range z.Exits {
+		s += z.Exits[za0005].Msgsize()
 	}
 	s += 3
 	if z.Losses == nil {
@@ -1094,8 +1133,8 @@ func (z *Meta) Msgsize() (s int) {
 		s += z.Losses.Msgsize()
 	}
 	s += 2 + msgp.StringPrefixSize + len(z.Cluster) + 2 + msgp.ArrayHeaderSize
-	for za0005 := range z.Nodes {
-		s += z.Nodes[za0005].Msgsize()
+	for za0006 := range z.Nodes {
+		s += z.Nodes[za0006].Msgsize()
 	}
 	s += 2
 	if z.Origin == nil {
@@ -1104,8 +1143,8 @@ func (z *Meta) Msgsize() (s int) {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Origin.Cluster) + 2 + msgp.Uint64Size
 	}
 	s += 3 + msgp.BoolSize + 3 + msgp.ArrayHeaderSize
-	for za0006 := range z.Unchecked {
-		s += z.Unchecked[za0006].Msgsize()
+	for za0007 := range z.Unchecked {
+		s += z.Unchecked[za0007].Msgsize()
 	}
 	s += 3 + msgp.Uint64Size + 3
 	if z.Legacy == nil {

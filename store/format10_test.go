@@ -25,6 +25,13 @@ func format10Records() map[string]record {
 	batch := records["batch"].(*store.Batch)
 	batch.Level = store.Level10
 
+	unreceived := []store.UnreceivedFailure{{Number: 1, Error: "e", Since: 2}}
+	records["unreceived-steps"] = &store.Steps{Unawaited: unreceived}
+	records["unreceived-branches"] = &store.Waits{Branches: &store.BranchProgress{Failed: unreceived}}
+	meta.Unawaited = []store.OmittedStep{{Task: "t", Run: id(1), Error: "e", Until: 2}}
+	records["branch-step"] = &store.StepMore{BranchCanceled: true, Held: true, Deferred: true}
+	records["branch-step-update"] = &store.WaitUpdate{Cancel: []store.RunID{id(1)}, Hold: []store.RunID{id(2)}, Release: []store.RunID{id(3)}}
+
 	return records
 }
 

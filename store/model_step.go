@@ -119,6 +119,10 @@ type Steps struct {
 	FailedTyped  *TypedErrors  `msg:"te,omitempty"` // of the step that Failed describes
 
 	Logged uint32 `msg:"lg,omitempty"` // log records that the handler had written, or replayed, when it was last suspended
+
+	// Unawaited lists the first required task steps that have failed, and are not in
+	// [Waits].Handled. It requires level 10.
+	Unawaited []UnreceivedFailure `msg:"ua,omitempty" json:",omitempty"`
 }
 
 // A FailurePause is the state of a workflow that has failed, and waits for a retry

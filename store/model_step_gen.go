@@ -2044,8 +2044,8 @@ func (z StepWhen) Msgsize() (s int) {
 func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(23)
-	var zb0001Mask uint32 /* 23 bits */
+	zb0001Len := uint32(24)
+	var zb0001Mask uint32 /* 24 bits */
 	_ = zb0001Mask
 	if z.Awaits == nil {
 		zb0001Len--
@@ -2130,6 +2130,10 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Logged == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x400000
+	}
+	if z.Unawaited == nil {
+		zb0001Len--
+		zb0001Mask |= 0x800000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -2347,6 +2351,18 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			o = msgp.AppendUint32(o, z.Logged)
+		}
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+			// string "ua"
+			o = append(o, 0xa2, 0x75, 0x61)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Unawaited)))
+			for za0006 := range z.Unawaited {
+				o, err = z.Unawaited[za0006].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Unawaited", za0006)
+					return
+				}
+			}
 		}
 	}
 	return
@@ -2681,6 +2697,25 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Logged")
 				return
 			}
+		case "ua":
+			var zb0009 uint32
+			zb0009, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Unawaited")
+				return
+			}
+			if cap(z.Unawaited) >= int(zb0009) {
+				z.Unawaited = (z.Unawaited)[:zb0009]
+			} else {
+				z.Unawaited = make([]UnreceivedFailure, zb0009)
+			}
+			for za0006 := range z.Unawaited {
+				bts, err = z.Unawaited[za0006].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Unawaited", za0006)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2739,6 +2774,9 @@ func (z *Steps) Msgsize() (s int) {
 	} else {
 		s += z.FailedTyped.Msgsize()
 	}
-	s += 3 + msgp.Uint32Size
+	s += 3 + msgp.Uint32Size + 3 + msgp.ArrayHeaderSize
+	for za0006 := range z.Unawaited {
+		s += z.Unawaited[za0006].Msgsize()
+	}
 	return
 }

@@ -79,6 +79,16 @@ type ReleaseOrder struct {
 type BranchProgress struct {
 	LastStep    uint32            `msg:"l,omitempty"` // declared in the turns of the [ReleaseOrder]
 	Provisional []ProvisionalTurn `msg:"p,omitempty"`
+
+	// Failed lists the first branches whose errors no wait has returned. It requires level 10.
+	Failed []UnreceivedFailure `msg:"f,omitempty" json:",omitempty"`
+}
+
+// An UnreceivedFailure is the failure of a step or branch that its workflow has not waited for.
+type UnreceivedFailure struct {
+	Number uint32 `msg:"#"`           // of the step, or of the branch in starting order
+	Error  string `msg:"e"`           // begins with its name
+	Since  int64  `msg:"t,omitempty"` // ns elapsed; set by the state
 }
 
 // A ProvisionalTurn is a turn that a branch got after its attempt had ended, so that it could
@@ -139,6 +149,11 @@ type WaitUpdate struct {
 
 	Branches *BranchProgress `msg:"br,omitempty"` // replaces [Waits].Branches, if Order applies; level 9
 	Cleanup  *CleanupInput   `msg:"ci,omitempty"` // level 9
+
+	// These apply after the command's steps are added, and require level 10; see [StepMore].Held.
+	Cancel  []RunID `msg:"bc,omitempty" json:",omitempty"` // task steps whose branch was canceled
+	Hold    []RunID `msg:"bh,omitempty" json:",omitempty"` // children in Resume
+	Release []RunID `msg:"bs,omitempty" json:",omitempty"` // held steps
 
 	// A restarted child workflow sets InheritUnread with its first steps to request
 	// the signals that it had not read. The node supplies them in Unread of the same
@@ -258,6 +273,16 @@ type StepMore struct {
 
 	// SignalKind classifies the type of a [StepSignal]. It is ignored below format level 7.
 	SignalKind SignalKind `msg:"sk,omitempty" json:",omitempty"`
+
+	// BranchCanceled is set on a task step whose branch was canceled while it waited for the
+	// step. If the step is unfinished, cleanup depends on it. It requires level 10.
+	BranchCanceled bool `msg:"bc,omitempty" json:",omitempty"`
+	// Held is set on a step that continues such a step in a retry. It does not start until the
+	// handler releases it, since the replay may cancel the branch again. It requires level 10.
+	Held bool `msg:"bh,omitempty" json:",omitempty"`
+	// Deferred is set on a cleanup step that was declared while its handler exited from a wait.
+	// It requires level 10.
+	Deferred bool `msg:"df,omitempty" json:",omitempty"`
 }
 
 // SignalKind specifies whether a signal wait expects a person's decision.
@@ -376,5 +401,8 @@ func (w *Waits) cloneForRetry() *Waits {
 	n := *w
 	n.Repeat, n.Causes, n.Next = slices.Concat(w.Repeat, w.Causes), nil, nil
 	n.Held, n.WakeHandler, n.Misuse = nil, false, nil
+	if p := w.Branches; p != nil && p.Failed != nil {
+		n.Branches = &BranchProgress{LastStep: p.LastStep, Provisional: p.Provisional}
+	}
 	return &n
 }

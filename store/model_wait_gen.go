@@ -10,8 +10,8 @@ import (
 func (z *BranchProgress) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(2)
-	var zb0001Mask uint8 /* 2 bits */
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
 	_ = zb0001Mask
 	if z.LastStep == 0 {
 		zb0001Len--
@@ -20,6 +20,10 @@ func (z *BranchProgress) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Provisional == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2
+	}
+	if z.Failed == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -59,6 +63,38 @@ func (z *BranchProgress) MarshalMsg(b []byte) (o []byte, err error) {
 						for za0002 := range z.Provisional[za0001].Cleanup {
 							o = msgp.AppendUint32(o, z.Provisional[za0001].Cleanup[za0002])
 						}
+					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "f"
+			o = append(o, 0xa1, 0x66)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Failed)))
+			for za0003 := range z.Failed {
+				// check for omitted fields
+				zb0003Len := uint32(3)
+				var zb0003Mask uint8 /* 3 bits */
+				_ = zb0003Mask
+				if z.Failed[za0003].Since == 0 {
+					zb0003Len--
+					zb0003Mask |= 0x4
+				}
+				// variable map header, size zb0003Len
+				o = append(o, 0x80|uint8(zb0003Len))
+
+				// skip if no fields are to be emitted
+				if zb0003Len != 0 {
+					// string "#"
+					o = append(o, 0xa1, 0x23)
+					o = msgp.AppendUint32(o, z.Failed[za0003].Number)
+					// string "e"
+					o = append(o, 0xa1, 0x65)
+					o = msgp.AppendString(o, z.Failed[za0003].Error)
+					if (zb0003Mask & 0x4) == 0 { // if not omitted
+						// string "t"
+						o = append(o, 0xa1, 0x74)
+						o = msgp.AppendInt64(o, z.Failed[za0003].Since)
 					}
 				}
 			}
@@ -152,6 +188,60 @@ func (z *BranchProgress) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "f":
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Failed")
+				return
+			}
+			if cap(z.Failed) >= int(zb0005) {
+				z.Failed = (z.Failed)[:zb0005]
+			} else {
+				z.Failed = make([]UnreceivedFailure, zb0005)
+			}
+			for za0003 := range z.Failed {
+				var zb0006 uint32
+				zb0006, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Failed", za0003)
+					return
+				}
+				for zb0006 > 0 {
+					zb0006--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Failed", za0003)
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "#":
+						z.Failed[za0003].Number, bts, err = msgp.ReadUint32Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Failed", za0003, "Number")
+							return
+						}
+					case "e":
+						z.Failed[za0003].Error, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Failed", za0003, "Error")
+							return
+						}
+					case "t":
+						z.Failed[za0003].Since, bts, err = msgp.ReadInt64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Failed", za0003, "Since")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Failed", za0003)
+							return
+						}
+					}
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -169,6 +259,10 @@ func (z *BranchProgress) Msgsize() (s int) {
 	s = 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Provisional {
 		s += 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize + (len(z.Provisional[za0001].Cleanup) * (msgp.Uint32Size))
+	}
+	s += 2 + msgp.ArrayHeaderSize
+	for za0003 := range z.Failed {
+		s += 1 + 2 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Failed[za0003].Error) + 2 + msgp.Int64Size
 	}
 	return
 }
@@ -1132,8 +1226,8 @@ func (z SignalVerdict) Msgsize() (s int) {
 func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(17)
-	var zb0001Mask uint32 /* 17 bits */
+	zb0001Len := uint32(20)
+	var zb0001Mask uint32 /* 20 bits */
 	_ = zb0001Mask
 	if z.Shape == "" {
 		zb0001Len--
@@ -1202,6 +1296,18 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.SignalKind == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000
+	}
+	if z.BranchCanceled == false {
+		zb0001Len--
+		zb0001Mask |= 0x20000
+	}
+	if z.Held == false {
+		zb0001Len--
+		zb0001Mask |= 0x40000
+	}
+	if z.Deferred == false {
+		zb0001Len--
+		zb0001Mask |= 0x80000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1328,6 +1434,21 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "sk"
 			o = append(o, 0xa2, 0x73, 0x6b)
 			o = msgp.AppendUint8(o, uint8(z.SignalKind))
+		}
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+			// string "bc"
+			o = append(o, 0xa2, 0x62, 0x63)
+			o = msgp.AppendBool(o, z.BranchCanceled)
+		}
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+			// string "bh"
+			o = append(o, 0xa2, 0x62, 0x68)
+			o = msgp.AppendBool(o, z.Held)
+		}
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+			// string "df"
+			o = append(o, 0xa2, 0x64, 0x66)
+			o = msgp.AppendBool(o, z.Deferred)
 		}
 	}
 	return
@@ -1538,6 +1659,24 @@ func (z *StepMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				}
 				z.SignalKind = SignalKind(zb0006)
 			}
+		case "bc":
+			z.BranchCanceled, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "BranchCanceled")
+				return
+			}
+		case "bh":
+			z.Held, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Held")
+				return
+			}
+		case "df":
+			z.Deferred, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Deferred")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1568,7 +1707,7 @@ func (z *StepMore) Msgsize() (s int) {
 	} else {
 		s += z.Reply.Msgsize()
 	}
-	s += 3 + msgp.Uint8Size
+	s += 3 + msgp.Uint8Size + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize
 	return
 }
 
@@ -1609,6 +1748,91 @@ func (z *StepSet) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z StepSet) Msgsize() (s int) {
 	s = msgp.ArrayHeaderSize + (len(z) * (msgp.Uint64Size))
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z UnreceivedFailure) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
+	_ = zb0001Mask
+	if z.Since == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "#"
+		o = append(o, 0xa1, 0x23)
+		o = msgp.AppendUint32(o, z.Number)
+		// string "e"
+		o = append(o, 0xa1, 0x65)
+		o = msgp.AppendString(o, z.Error)
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "t"
+			o = append(o, 0xa1, 0x74)
+			o = msgp.AppendInt64(o, z.Since)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *UnreceivedFailure) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "#":
+			z.Number, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Number")
+				return
+			}
+		case "e":
+			z.Error, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Error")
+				return
+			}
+		case "t":
+			z.Since, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Since")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z UnreceivedFailure) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.Int64Size
 	return
 }
 
@@ -1685,8 +1909,8 @@ func (z *WaitGuard) Msgsize() (s int) {
 func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(24)
-	var zb0001Mask uint32 /* 24 bits */
+	zb0001Len := uint32(27)
+	var zb0001Mask uint32 /* 27 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -1776,13 +2000,25 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.InheritUnread == false {
+	if z.Cancel == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.Unread == nil {
+	if z.Hold == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000
+	}
+	if z.Release == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1000000
+	}
+	if z.InheritUnread == false {
+		zb0001Len--
+		zb0001Mask |= 0x2000000
+	}
+	if z.Unread == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -2005,60 +2241,10 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			if z.Branches == nil {
 				o = msgp.AppendNil(o)
 			} else {
-				// check for omitted fields
-				zb0005Len := uint32(2)
-				var zb0005Mask uint8 /* 2 bits */
-				_ = zb0005Mask
-				if z.Branches.LastStep == 0 {
-					zb0005Len--
-					zb0005Mask |= 0x1
-				}
-				if z.Branches.Provisional == nil {
-					zb0005Len--
-					zb0005Mask |= 0x2
-				}
-				// variable map header, size zb0005Len
-				o = append(o, 0x80|uint8(zb0005Len))
-
-				// skip if no fields are to be emitted
-				if zb0005Len != 0 {
-					if (zb0005Mask & 0x1) == 0 { // if not omitted
-						// string "l"
-						o = append(o, 0xa1, 0x6c)
-						o = msgp.AppendUint32(o, z.Branches.LastStep)
-					}
-					if (zb0005Mask & 0x2) == 0 { // if not omitted
-						// string "p"
-						o = append(o, 0xa1, 0x70)
-						o = msgp.AppendArrayHeader(o, uint32(len(z.Branches.Provisional)))
-						for za0008 := range z.Branches.Provisional {
-							// check for omitted fields
-							zb0006Len := uint32(2)
-							var zb0006Mask uint8 /* 2 bits */
-							_ = zb0006Mask
-							if z.Branches.Provisional[za0008].Cleanup == nil {
-								zb0006Len--
-								zb0006Mask |= 0x2
-							}
-							// variable map header, size zb0006Len
-							o = append(o, 0x80|uint8(zb0006Len))
-
-							// skip if no fields are to be emitted
-							if zb0006Len != 0 {
-								// string "o"
-								o = append(o, 0xa1, 0x6f)
-								o = msgp.AppendUint32(o, z.Branches.Provisional[za0008].Outcome)
-								if (zb0006Mask & 0x2) == 0 { // if not omitted
-									// string "c"
-									o = append(o, 0xa1, 0x63)
-									o = msgp.AppendArrayHeader(o, uint32(len(z.Branches.Provisional[za0008].Cleanup)))
-									for za0009 := range z.Branches.Provisional[za0008].Cleanup {
-										o = msgp.AppendUint32(o, z.Branches.Provisional[za0008].Cleanup[za0009])
-									}
-								}
-							}
-						}
-					}
+				o, err = z.Branches.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Branches")
+					return
 				}
 			}
 		}
@@ -2069,18 +2255,18 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0007Len := uint32(2)
-				var zb0007Mask uint8 /* 2 bits */
-				_ = zb0007Mask
+				zb0005Len := uint32(2)
+				var zb0005Mask uint8 /* 2 bits */
+				_ = zb0005Mask
 				if z.Cleanup.Input == nil {
-					zb0007Len--
-					zb0007Mask |= 0x2
+					zb0005Len--
+					zb0005Mask |= 0x2
 				}
-				// variable map header, size zb0007Len
-				o = append(o, 0x80|uint8(zb0007Len))
+				// variable map header, size zb0005Len
+				o = append(o, 0x80|uint8(zb0005Len))
 
 				// skip if no fields are to be emitted
-				if zb0007Len != 0 {
+				if zb0005Len != 0 {
 					// string "s"
 					o = append(o, 0xa1, 0x73)
 					o, err = z.Cleanup.Step.MarshalMsg(o)
@@ -2088,7 +2274,7 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 						err = msgp.WrapError(err, "Cleanup", "Step")
 						return
 					}
-					if (zb0007Mask & 0x2) == 0 { // if not omitted
+					if (zb0005Mask & 0x2) == 0 { // if not omitted
 						// string "i"
 						o = append(o, 0xa1, 0x69)
 						o = msgp.AppendBytes(o, z.Cleanup.Input)
@@ -2097,18 +2283,54 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+			// string "bc"
+			o = append(o, 0xa2, 0x62, 0x63)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Cancel)))
+			for za0008 := range z.Cancel {
+				o, err = z.Cancel[za0008].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Cancel", za0008)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+			// string "bh"
+			o = append(o, 0xa2, 0x62, 0x68)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Hold)))
+			for za0009 := range z.Hold {
+				o, err = z.Hold[za0009].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Hold", za0009)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
+			// string "bs"
+			o = append(o, 0xa2, 0x62, 0x73)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Release)))
+			for za0010 := range z.Release {
+				o, err = z.Release[za0010].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Release", za0010)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
 			// string "q"
 			o = append(o, 0xa1, 0x71)
 			o = msgp.AppendBool(o, z.InheritUnread)
 		}
-		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Unread)))
-			for za0010 := range z.Unread {
-				o, err = z.Unread[za0010].MarshalMsg(o)
+			for za0011 := range z.Unread {
+				o, err = z.Unread[za0011].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Unread", za0010)
+					err = msgp.WrapError(err, "Unread", za0011)
 					return
 				}
 			}
@@ -2503,94 +2725,10 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Branches == nil {
 					z.Branches = new(BranchProgress)
 				}
-				var zb0013 uint32
-				zb0013, bts, err = msgp.ReadMapHeaderBytes(bts)
+				bts, err = z.Branches.UnmarshalMsg(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Branches")
 					return
-				}
-				for zb0013 > 0 {
-					zb0013--
-					field, bts, err = msgp.ReadMapKeyZC(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Branches")
-						return
-					}
-					switch msgp.UnsafeString(field) {
-					case "l":
-						z.Branches.LastStep, bts, err = msgp.ReadUint32Bytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Branches", "LastStep")
-							return
-						}
-					case "p":
-						var zb0014 uint32
-						zb0014, bts, err = msgp.ReadArrayHeaderBytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Branches", "Provisional")
-							return
-						}
-						if cap(z.Branches.Provisional) >= int(zb0014) {
-							z.Branches.Provisional = (z.Branches.Provisional)[:zb0014]
-						} else {
-							z.Branches.Provisional = make([]ProvisionalTurn, zb0014)
-						}
-						for za0008 := range z.Branches.Provisional {
-							var zb0015 uint32
-							zb0015, bts, err = msgp.ReadMapHeaderBytes(bts)
-							if err != nil {
-								err = msgp.WrapError(err, "Branches", "Provisional", za0008)
-								return
-							}
-							for zb0015 > 0 {
-								zb0015--
-								field, bts, err = msgp.ReadMapKeyZC(bts)
-								if err != nil {
-									err = msgp.WrapError(err, "Branches", "Provisional", za0008)
-									return
-								}
-								switch msgp.UnsafeString(field) {
-								case "o":
-									z.Branches.Provisional[za0008].Outcome, bts, err = msgp.ReadUint32Bytes(bts)
-									if err != nil {
-										err = msgp.WrapError(err, "Branches", "Provisional", za0008, "Outcome")
-										return
-									}
-								case "c":
-									var zb0016 uint32
-									zb0016, bts, err = msgp.ReadArrayHeaderBytes(bts)
-									if err != nil {
-										err = msgp.WrapError(err, "Branches", "Provisional", za0008, "Cleanup")
-										return
-									}
-									if cap(z.Branches.Provisional[za0008].Cleanup) >= int(zb0016) {
-										z.Branches.Provisional[za0008].Cleanup = (z.Branches.Provisional[za0008].Cleanup)[:zb0016]
-									} else {
-										z.Branches.Provisional[za0008].Cleanup = make([]uint32, zb0016)
-									}
-									for za0009 := range z.Branches.Provisional[za0008].Cleanup {
-										z.Branches.Provisional[za0008].Cleanup[za0009], bts, err = msgp.ReadUint32Bytes(bts)
-										if err != nil {
-											err = msgp.WrapError(err, "Branches", "Provisional", za0008, "Cleanup", za0009)
-											return
-										}
-									}
-								default:
-									bts, err = msgp.Skip(bts)
-									if err != nil {
-										err = msgp.WrapError(err, "Branches", "Provisional", za0008)
-										return
-									}
-								}
-							}
-						}
-					default:
-						bts, err = msgp.Skip(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Branches")
-							return
-						}
-					}
 				}
 			}
 		case "ci":
@@ -2604,14 +2742,14 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Cleanup == nil {
 					z.Cleanup = new(CleanupInput)
 				}
-				var zb0017 uint32
-				zb0017, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0013 uint32
+				zb0013, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Cleanup")
 					return
 				}
-				for zb0017 > 0 {
-					zb0017--
+				for zb0013 > 0 {
+					zb0013--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Cleanup")
@@ -2639,6 +2777,63 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "bc":
+			var zb0014 uint32
+			zb0014, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Cancel")
+				return
+			}
+			if cap(z.Cancel) >= int(zb0014) {
+				z.Cancel = (z.Cancel)[:zb0014]
+			} else {
+				z.Cancel = make([]RunID, zb0014)
+			}
+			for za0008 := range z.Cancel {
+				bts, err = z.Cancel[za0008].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Cancel", za0008)
+					return
+				}
+			}
+		case "bh":
+			var zb0015 uint32
+			zb0015, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Hold")
+				return
+			}
+			if cap(z.Hold) >= int(zb0015) {
+				z.Hold = (z.Hold)[:zb0015]
+			} else {
+				z.Hold = make([]RunID, zb0015)
+			}
+			for za0009 := range z.Hold {
+				bts, err = z.Hold[za0009].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Hold", za0009)
+					return
+				}
+			}
+		case "bs":
+			var zb0016 uint32
+			zb0016, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Release")
+				return
+			}
+			if cap(z.Release) >= int(zb0016) {
+				z.Release = (z.Release)[:zb0016]
+			} else {
+				z.Release = make([]RunID, zb0016)
+			}
+			for za0010 := range z.Release {
+				bts, err = z.Release[za0010].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Release", za0010)
+					return
+				}
+			}
 		case "q":
 			z.InheritUnread, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -2646,21 +2841,21 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "u":
-			var zb0018 uint32
-			zb0018, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0017 uint32
+			zb0017, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Unread")
 				return
 			}
-			if cap(z.Unread) >= int(zb0018) {
-				z.Unread = (z.Unread)[:zb0018]
+			if cap(z.Unread) >= int(zb0017) {
+				z.Unread = (z.Unread)[:zb0017]
 			} else {
-				z.Unread = make([]Signal, zb0018)
+				z.Unread = make([]Signal, zb0017)
 			}
-			for za0010 := range z.Unread {
-				bts, err = z.Unread[za0010].UnmarshalMsg(bts)
+			for za0011 := range z.Unread {
+				bts, err = z.Unread[za0011].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Unread", za0010)
+					err = msgp.WrapError(err, "Unread", za0011)
 					return
 				}
 			}
@@ -2736,10 +2931,7 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	if z.Branches == nil {
 		s += msgp.NilSize
 	} else {
-		s += 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize
-		for za0008 := range z.Branches.Provisional {
-			s += 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize + (len(z.Branches.Provisional[za0008].Cleanup) * (msgp.Uint32Size))
-		}
+		s += z.Branches.Msgsize()
 	}
 	s += 3
 	if z.Cleanup == nil {
@@ -2747,9 +2939,21 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	} else {
 		s += 1 + 2 + z.Cleanup.Step.Msgsize() + 2 + msgp.BytesPrefixSize + len(z.Cleanup.Input)
 	}
+	s += 3 + msgp.ArrayHeaderSize
+	for za0008 := range z.Cancel {
+		s += z.Cancel[za0008].Msgsize()
+	}
+	s += 3 + msgp.ArrayHeaderSize
+	for za0009 := range z.Hold {
+		s += z.Hold[za0009].Msgsize()
+	}
+	s += 3 + msgp.ArrayHeaderSize
+	for za0010 := range z.Release {
+		s += z.Release[za0010].Msgsize()
+	}
 	s += 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
-	for za0010 := range z.Unread {
-		s += z.Unread[za0010].Msgsize()
+	for za0011 := range z.Unread {
+		s += z.Unread[za0011].Msgsize()
 	}
 	return
 }
@@ -3014,60 +3218,10 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			if z.Branches == nil {
 				o = msgp.AppendNil(o)
 			} else {
-				// check for omitted fields
-				zb0003Len := uint32(2)
-				var zb0003Mask uint8 /* 2 bits */
-				_ = zb0003Mask
-				if z.Branches.LastStep == 0 {
-					zb0003Len--
-					zb0003Mask |= 0x1
-				}
-				if z.Branches.Provisional == nil {
-					zb0003Len--
-					zb0003Mask |= 0x2
-				}
-				// variable map header, size zb0003Len
-				o = append(o, 0x80|uint8(zb0003Len))
-
-				// skip if no fields are to be emitted
-				if zb0003Len != 0 {
-					if (zb0003Mask & 0x1) == 0 { // if not omitted
-						// string "l"
-						o = append(o, 0xa1, 0x6c)
-						o = msgp.AppendUint32(o, z.Branches.LastStep)
-					}
-					if (zb0003Mask & 0x2) == 0 { // if not omitted
-						// string "p"
-						o = append(o, 0xa1, 0x70)
-						o = msgp.AppendArrayHeader(o, uint32(len(z.Branches.Provisional)))
-						for za0009 := range z.Branches.Provisional {
-							// check for omitted fields
-							zb0004Len := uint32(2)
-							var zb0004Mask uint8 /* 2 bits */
-							_ = zb0004Mask
-							if z.Branches.Provisional[za0009].Cleanup == nil {
-								zb0004Len--
-								zb0004Mask |= 0x2
-							}
-							// variable map header, size zb0004Len
-							o = append(o, 0x80|uint8(zb0004Len))
-
-							// skip if no fields are to be emitted
-							if zb0004Len != 0 {
-								// string "o"
-								o = append(o, 0xa1, 0x6f)
-								o = msgp.AppendUint32(o, z.Branches.Provisional[za0009].Outcome)
-								if (zb0004Mask & 0x2) == 0 { // if not omitted
-									// string "c"
-									o = append(o, 0xa1, 0x63)
-									o = msgp.AppendArrayHeader(o, uint32(len(z.Branches.Provisional[za0009].Cleanup)))
-									for za0010 := range z.Branches.Provisional[za0009].Cleanup {
-										o = msgp.AppendUint32(o, z.Branches.Provisional[za0009].Cleanup[za0010])
-									}
-								}
-							}
-						}
-					}
+				o, err = z.Branches.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Branches")
+					return
 				}
 			}
 		}
@@ -3113,8 +3267,8 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "sk"
 			o = append(o, 0xa2, 0x73, 0x6b)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.SentKeys)))
-			for za0011 := range z.SentKeys {
-				o = msgp.AppendUint64(o, z.SentKeys[za0011])
+			for za0009 := range z.SentKeys {
+				o = msgp.AppendUint64(o, z.SentKeys[za0009])
 			}
 		}
 		if (zb0001Mask & 0x100000) == 0 { // if not omitted
@@ -3424,94 +3578,10 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Branches == nil {
 					z.Branches = new(BranchProgress)
 				}
-				var zb0011 uint32
-				zb0011, bts, err = msgp.ReadMapHeaderBytes(bts)
+				bts, err = z.Branches.UnmarshalMsg(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Branches")
 					return
-				}
-				for zb0011 > 0 {
-					zb0011--
-					field, bts, err = msgp.ReadMapKeyZC(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Branches")
-						return
-					}
-					switch msgp.UnsafeString(field) {
-					case "l":
-						z.Branches.LastStep, bts, err = msgp.ReadUint32Bytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Branches", "LastStep")
-							return
-						}
-					case "p":
-						var zb0012 uint32
-						zb0012, bts, err = msgp.ReadArrayHeaderBytes(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Branches", "Provisional")
-							return
-						}
-						if cap(z.Branches.Provisional) >= int(zb0012) {
-							z.Branches.Provisional = (z.Branches.Provisional)[:zb0012]
-						} else {
-							z.Branches.Provisional = make([]ProvisionalTurn, zb0012)
-						}
-						for za0009 := range z.Branches.Provisional {
-							var zb0013 uint32
-							zb0013, bts, err = msgp.ReadMapHeaderBytes(bts)
-							if err != nil {
-								err = msgp.WrapError(err, "Branches", "Provisional", za0009)
-								return
-							}
-							for zb0013 > 0 {
-								zb0013--
-								field, bts, err = msgp.ReadMapKeyZC(bts)
-								if err != nil {
-									err = msgp.WrapError(err, "Branches", "Provisional", za0009)
-									return
-								}
-								switch msgp.UnsafeString(field) {
-								case "o":
-									z.Branches.Provisional[za0009].Outcome, bts, err = msgp.ReadUint32Bytes(bts)
-									if err != nil {
-										err = msgp.WrapError(err, "Branches", "Provisional", za0009, "Outcome")
-										return
-									}
-								case "c":
-									var zb0014 uint32
-									zb0014, bts, err = msgp.ReadArrayHeaderBytes(bts)
-									if err != nil {
-										err = msgp.WrapError(err, "Branches", "Provisional", za0009, "Cleanup")
-										return
-									}
-									if cap(z.Branches.Provisional[za0009].Cleanup) >= int(zb0014) {
-										z.Branches.Provisional[za0009].Cleanup = (z.Branches.Provisional[za0009].Cleanup)[:zb0014]
-									} else {
-										z.Branches.Provisional[za0009].Cleanup = make([]uint32, zb0014)
-									}
-									for za0010 := range z.Branches.Provisional[za0009].Cleanup {
-										z.Branches.Provisional[za0009].Cleanup[za0010], bts, err = msgp.ReadUint32Bytes(bts)
-										if err != nil {
-											err = msgp.WrapError(err, "Branches", "Provisional", za0009, "Cleanup", za0010)
-											return
-										}
-									}
-								default:
-									bts, err = msgp.Skip(bts)
-									if err != nil {
-										err = msgp.WrapError(err, "Branches", "Provisional", za0009)
-										return
-									}
-								}
-							}
-						}
-					default:
-						bts, err = msgp.Skip(bts)
-						if err != nil {
-							err = msgp.WrapError(err, "Branches")
-							return
-						}
-					}
 				}
 			}
 		case "us":
@@ -3537,14 +3607,14 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Misuse == nil {
 					z.Misuse = new(Misuse)
 				}
-				var zb0015 uint32
-				zb0015, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0011 uint32
+				zb0011, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Misuse")
 					return
 				}
-				for zb0015 > 0 {
-					zb0015--
+				for zb0011 > 0 {
+					zb0011--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Misuse")
@@ -3590,21 +3660,21 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				}
 			}
 		case "sk":
-			var zb0016 uint32
-			zb0016, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0012 uint32
+			zb0012, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "SentKeys")
 				return
 			}
-			if cap(z.SentKeys) >= int(zb0016) {
-				z.SentKeys = (z.SentKeys)[:zb0016]
+			if cap(z.SentKeys) >= int(zb0012) {
+				z.SentKeys = (z.SentKeys)[:zb0012]
 			} else {
-				z.SentKeys = make([]uint64, zb0016)
+				z.SentKeys = make([]uint64, zb0012)
 			}
-			for za0011 := range z.SentKeys {
-				z.SentKeys[za0011], bts, err = msgp.ReadUint64Bytes(bts)
+			for za0009 := range z.SentKeys {
+				z.SentKeys[za0009], bts, err = msgp.ReadUint64Bytes(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "SentKeys", za0011)
+					err = msgp.WrapError(err, "SentKeys", za0009)
 					return
 				}
 			}
@@ -3687,10 +3757,7 @@ func (z *Waits) Msgsize() (s int) {
 	if z.Branches == nil {
 		s += msgp.NilSize
 	} else {
-		s += 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize
-		for za0009 := range z.Branches.Provisional {
-			s += 1 + 2 + msgp.Uint32Size + 2 + msgp.ArrayHeaderSize + (len(z.Branches.Provisional[za0009].Cleanup) * (msgp.Uint32Size))
-		}
+		s += z.Branches.Msgsize()
 	}
 	s += 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3
 	if z.Misuse == nil {

@@ -51,7 +51,7 @@ func (p *unblockedRunPredictor) assumeSuccess(step *Run) {
 		if p.stopped || other.unmet > 1 && increment(&p.met, other) < other.unmet {
 			continue
 		}
-		if r := p.steps.runs.LiveRun(other.run); r != nil && (other.run == step.Step.Parent || r.Step.When == StepNow) {
+		if r := p.steps.runs.LiveRun(other.run); r != nil && !r.Step.held() && (other.run == step.Step.Parent || r.Step.When == StepNow) {
 			p.stopped = !p.yield(r)
 		}
 	}

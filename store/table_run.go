@@ -25,6 +25,7 @@ type runTable struct {
 
 	incompatible map[RunID]struct{} // see [State.Misfits]
 	misused      map[RunID]struct{} // see [State.Misuses]
+	unreceived   map[RunID]struct{} // see [runTable.withUnreceived]
 	undecodable  map[string]Unread  // by task, see [State.Unread]
 	paused       int                // number of directly paused runs
 	concurrent   int                // number of workflows with [Waits].Concurrent
@@ -93,6 +94,7 @@ func (t *runTable) count(r *Run, delta int) {
 	if st := r.Steps(); st != nil && st.Waits != nil {
 		t.countSuccessor(r, delta)
 		t.countMisuse(r, delta)
+		t.countUnreceived(r, delta)
 		if st.Waits.Concurrent {
 			t.concurrent += delta
 		}

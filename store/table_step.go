@@ -220,14 +220,19 @@ func (s *stepIndex) hasBlanketUndo(group *workflowStepSet) bool {
 		if r := s.runs.LiveRun(group.parent.run); r == nil || r.Steps().Ending <= Succeeded {
 			return false
 		}
-		if group.liveCleanup > 0 && slices.ContainsFunc(group.cleanup, func(id RunID) bool {
-			r := s.liveStep(id)
-			return r != nil && r.Step.When == StepUndo && len(r.Step.Needs) == 0 && r.Step.Adoption == nil
-		}) {
+		if s.declaresBlanketUndo(group) {
 			return true
 		}
 	}
 	return false
+}
+
+// declaresBlanketUndo reports whether group has an undo step of its own without dependencies.
+func (s *stepIndex) declaresBlanketUndo(group *workflowStepSet) bool {
+	return group.liveCleanup > 0 && slices.ContainsFunc(group.cleanup, func(id RunID) bool {
+		r := s.liveStep(id)
+		return r != nil && r.Step.When == StepUndo && len(r.Step.Needs) == 0 && r.Step.Adoption == nil
+	})
 }
 
 // stepsToRetain finds the finished steps that retention must keep, because a workflow or

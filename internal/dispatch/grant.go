@@ -122,7 +122,8 @@ func (g *schedulingPass) grantSteps(c *store.AddSteps) {
 	specs := make([]*store.Spec, len(c.Specs))
 	for i := range c.Steps {
 		n := &c.Steps[i]
-		if n.Step.Kind == store.StepTask && n.Step.When == store.StepNow && len(n.Open()) == 0 && n.Step.Delay == 0 && n.Step.At == 0 && n.Skipped == "" {
+		blocked := len(n.Open()) > 0 || n.Step.More != nil && n.Step.More.Held
+		if n.Step.Kind == store.StepTask && n.Step.When == store.StepNow && !blocked && n.Step.Delay == 0 && n.Step.At == 0 && n.Skipped == "" {
 			g.grantNew(&n.Run, c.Specs, specs, c.Run)
 		}
 	}

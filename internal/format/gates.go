@@ -424,6 +424,17 @@ const RunChanges Gate = 9
 // went to the back of its queue. The audit log records every accepted retry, even if it changes nothing.
 const RetryKeepsPlace Gate = 9
 
+// BranchCancellation lets a workflow cancel the steps of a canceled branch, and hold them in a
+// retry. Before, they continued.
+const BranchCancellation Gate = 10
+
+// DeferredCleanup marks the cleanup steps that a handler declares while it exits, and lets a
+// canceled handler replace their input.
+const DeferredCleanup Gate = 10
+
+// UnreceivedFailures records the failures of steps and branches that their workflow has not received.
+const UnreceivedFailures Gate = 10
+
 // DeletionEndsUndo lets a deletion by ID make a bulk deletion final. Before, it had no effect,
 // and an undo restored the schedule.
 const DeletionEndsUndo Gate = 8

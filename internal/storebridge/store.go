@@ -25,6 +25,14 @@ type StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQu
 	// HasStuckRuns reports whether a run of task keeps failing under a lifted attempt limit.
 	HasStuckRuns func(st *State, task string) bool
 
+	// Unreceived describes the oldest failed step or branch that the workflow run has not waited
+	// for, and returns the elapsed time of that failure. final means that its handler has succeeded.
+	// failure is empty if there is none, or if the workflow has failed too.
+	Unreceived func(run *Run) (failure string, since int64, final bool)
+
+	// WithUnreceived yields, in no order, the unfinished workflows with an Unreceived failure.
+	WithUnreceived func(st *State) iter.Seq[*Run]
+
 	// NextTakeover returns the elapsed time at which another release's defaults next replace those of
 	// a task, as after a rollback, or 0. Unstarted runs get them with the first log entry from then on.
 	NextTakeover func(st *State) int64

@@ -167,6 +167,14 @@ func (g *Generator) waitUpdate(s *store.State, a *store.AddSteps) *store.WaitUpd
 		u.Branches = &store.BranchProgress{LastStep: a.Before, Provisional: []store.ProvisionalTurn{{Outcome: 1, Cleanup: u.Order.Outcomes}}}
 		u.Cleanup = &store.CleanupInput{Step: lastLiveStepID(s, a.Run), Input: []byte(`"replaced"`)}
 	}
+	if format.UnreceivedFailures.Open(s) && u.Branches != nil && s.Meta().Index%2 == 0 {
+		u.Branches.Failed = []store.UnreceivedFailure{{Number: a.Before, Error: "a branch failed"}}
+	}
+	if format.BranchCancellation.Open(s) && s.Meta().Index%4 == 0 {
+		u.Cancel = []store.RunID{lastLiveStepID(s, a.Run)}
+	} else if format.BranchCancellation.Open(s) {
+		u.Release = liveStepIDs(s, a.Run)
+	}
 	if format.ReplayStartsOver.Open(s) {
 		u.StartedOver = uint32(s.Meta().Index % 3)
 	}
