@@ -119,6 +119,7 @@ const (
 	SignalReceived   = "signal received from %s, but the step is still waiting for %s"
 	Sleeping         = "sleeping until the timer fires"
 	StepDeferred     = "step is deferred until the end of its workflow"
+	StepHeld         = "step was canceled with its branch, and resumes unless the retry of its workflow cancels that branch again"
 	DependsOn        = "step depends on %s"
 	UnreadSignal     = "signal %q was received, but no step is waiting for it"
 	NamedStep        = "step %q"

@@ -64,7 +64,7 @@ func (d *diagnosticsCollector) describeStalls() []health.Problem {
 
 	return slices.Concat(d.describeRepairs(), d.describeCrashingTasks(), d.describeStalledQueues(), d.describePausedWorkflows(), d.describeQueues(), health.Summarize(d.describeFailedCanaries(), health.MoreCanaries), health.Summarize(blocked, health.MoreBlockedSchedules),
 		d.describeFailingWorkers(), d.describeBlockedTicks(), d.describePostponedTicks(), d.describeUnschedulable(), d.describeSkips(), d.describeOlderRuns(), health.Summarize(noUpstream, health.MoreMissingUpstream),
-		health.Summarize(incompatible, health.MoreIncompatibleRuns), d.describeMisuses(), health.Summarize(undecodable, health.MoreUndecodableTasks))
+		health.Summarize(incompatible, health.MoreIncompatibleRuns), d.describeMisuses(), d.describeUnreceived(), health.Summarize(undecodable, health.MoreUndecodableTasks))
 }
 
 // describeSkips describes the schedules that keep skipping ticks.

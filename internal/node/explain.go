@@ -101,7 +101,7 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 		err = r.explainPending(ctx, e)
 	}
 	e.Reason += r.silentWorkerNote(ctx, run) + lateResultNote(run)
-	e.Reason += r.pausedChildNote(run) + signalNotes(run) + optionNotes(run) + r.trouble.notes(run)
+	e.Reason += r.pausedChildNote(run) + r.unreceivedNote(run) + signalNotes(run) + optionNotes(run) + r.trouble.notes(run)
 	if reason := moveReason(run); reason != "" {
 		e.Reason += "; " + reason
 	}
@@ -281,6 +281,8 @@ func (r *RunService) dependencyReason(run *store.Run) string {
 		return fmt.Sprintf(message.SignalReceived, cmp.Or(run.Answer().By, "an unnamed sender"), description)
 	case run.Step.Kind == store.StepSleep:
 		return message.Sleeping
+	case run.Step.More != nil && run.Step.More.Held && first == nil:
+		return message.StepHeld
 	case run.Step.When != store.StepNow:
 		return message.StepDeferred
 	}

@@ -134,6 +134,7 @@ export const messagesZh: Record<MessageID, string> = {
   SignalReceived: '已收到 {a} 的信号，仍在等待{B}',
   Sleeping: '等待定时器到期',
   StepDeferred: '推迟到工作流结束时执行',
+  StepHeld: '已随其分支取消；除非工作流重试时再次取消该分支，否则将继续执行',
   DependsOn: '需要先完成{A}',
   UnreadSignal: '已收到信号 {a}，但没有步骤在等待该信号',
   NamedStep: '步骤 {a}',
@@ -492,6 +493,8 @@ export const messagesZh: Record<MessageID, string> = {
   WorkflowStepRepeated: '工作流 {a} 可能重复执行了同一项工作；请检查这两个步骤的效果，以及是否有遗漏的条目（最近的运行：{b}）：{c}',
   WorkflowBranchBlocked: '工作流 {a} 的一个分支在等待之外发生阻塞，使其他分支无法继续；请用 WaitUntil 代替通道和锁，并把耗时的工作移入步骤（最近的运行：{b}）：{c}',
   WorkflowUnordered: '工作流 {a} 无法保持其 goroutine 的顺序，重放时共享变量的值可能不同（运行 {b}）：{c}',
+  WorkflowFailureUnreceived: '工作流 {a} 尚未等待已失败的步骤或分支（{b} 个运行，例如 {c}）：{d}',
+  WorkflowFailureIgnored: '工作流 {a} 未等待已失败的步骤就成功了；请等待该步骤，或将其标记为 Optional（最近的运行：{b}）：{c}',
   WorkflowMisuse: '工作流 {a} 有重试无法解决的编程错误（{b} 个运行，例如 {c}）：{d}',
   InputUndecodable: '没有 worker 能解码任务 {b} 的输入（{a} 个等待中）：{c}',
   TaskUnschedulable: '任务 {b} 的 {a} 个运行在等待：{C}',
@@ -598,6 +601,7 @@ export const messagesZh: Record<MessageID, string> = {
   MoreMissingUpstream: '另有 {a} 个计划依赖的计划不存在',
   MoreRecreatedSchedules: '另有 {a} 个计划被更早的一代重新创建',
   MoreIncompatibleRuns: '另有 {a} 个运行正在等待工作流代码兼容的 worker',
+  MoreUnreceivedFailures: '另有 {a} 个工作流尚未等待某个失败',
   MoreMisusedWorkflows: '另有 {a} 个工作流有编程错误',
   MoreUndecodableTasks: '另有 {a} 个任务的输入无法解码',
   MoreUnschedulableTasks: '另有 {a} 个任务没有 worker',
@@ -777,5 +781,6 @@ export const messagesZh: Record<MessageID, string> = {
   // signal.go
   SignalNeverRead: '信号 {a} 从未被读取',
   SignalSetAside: '信号 {a} 无法解码，已搁置',
+  FailureUnreceived: '工作流尚未等待一个失败：{a}',
   RunContinued: '已由运行 {a} 接续',
 };
