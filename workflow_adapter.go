@@ -108,6 +108,8 @@ func (f *workflowAttempt) Failure(ctx context.Context, step *store.Run) (stepErr
 func (*workflowAttempt) ValueSpec() *store.Spec { return &inlineSettings.spec }
 func (f *workflowAttempt) MaxPayload() int      { return f.maxPayload }
 
+func (f *workflowAttempt) Usage() *usage.Reporter { return reporterOf(f.attempt.Context(), f.client) }
+
 func (*workflowAttempt) FailureWithCause(step *store.Run, cause error) error {
 	return &RunError{Run: RunID(step.ID), Err: cause}
 }

@@ -26,7 +26,8 @@ import (
 //
 // [Future.Cancel], or canceling ctx from a branch, cancels the context of f. Waits with
 // that context then fail, and it starts no more steps except [Undo] and [Finally]. Task
-// steps that have started continue.
+// steps that it has declared continue, and are retried. Under [WithEdition], those that it
+// waits for are canceled, unless they were declared with [context.WithoutCancel].
 //
 // The handler must wait for each branch or cancel it. If it returns success or
 // [Task.ContinueAsNew], the canceled branches first run to their end. The attempt then

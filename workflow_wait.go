@@ -189,6 +189,25 @@ func WaitAll[T any](ctx context.Context, futures []Future[T]) ([]T, error) {
 type futureList func(i int) (f futureRef, out any)
 
 func waitForFutures(ctx context.Context, n int, futures futureList) error {
+	wait := func() error { return waitInOrder(ctx, n, futures) }
+	if x := worker.Current(ctx); x != nil {
+		if fl, ok := x.Flow(nil).(*workflowAttempt); ok {
+			return fl.WaitAll(ctx, func() []store.RunID { return futures.ids(n) }, wait)
+		}
+	}
+	return wait()
+}
+
+func (l futureList) ids(n int) []store.RunID {
+	ids := make([]store.RunID, n)
+	for i := range ids {
+		f, _ := l(i)
+		ids[i] = store.RunID(f.id)
+	}
+	return ids
+}
+
+func waitInOrder(ctx context.Context, n int, futures futureList) error {
 	s, siblings := succeededSiblings(ctx, n, futures)
 	for i := range n {
 		var err error

@@ -14,6 +14,7 @@ var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	GoroutineID:    (*Execution).ownGoroutine,
 	CopyLog:        (*Execution).copyLog,
 	DiscardReplay:  (*Execution).discardReplay,
+	AwaitsReplay:   (*Execution).awaitsReplay,
 	SharedState:    (*Execution).sharedState,
 	Edition:        func(x *Execution) edition.Edition { return x.pool.edition },
 	Now:            func(x *Execution) time.Time { return time.Unix(0, x.pool.now().wall) },

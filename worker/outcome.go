@@ -58,7 +58,7 @@ func (x *Execution) conclude(result []byte, err error, now clockReading) store.R
 			rep.Logged = x.steps.loggedRecords()
 			return rep
 		}
-		if x.steps.left {
+		if x.Left() {
 			err = cmp.Or(x.steps.why, verdict, err)
 		}
 		rep.Follow, rep.Followed = x.steps.follow, x.steps.followed

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"errors"
 	"runtime"
 	"sync/atomic"
 
@@ -15,8 +16,8 @@ type workflowState struct {
 	discarded atomic.Pointer[discardedReplayError]
 
 	// Written on the handler's goroutine, before it ends.
-	left      bool  // the handler called Leave
-	why       error // passed to Leave
+	left      atomic.Bool // the handler called Leave
+	why       error       // passed to Leave
 	awaits    []store.RunID
 	awaitsAny bool
 	follow    store.RunID // the step that provides the run's result
@@ -56,7 +57,8 @@ func (x *Execution) ownGoroutine() int64 {
 // If it is empty, the attempt ends as if the handler had returned the error why. A nil
 // why stands for the cancellation cause of the handler's context.
 func (x *Execution) Leave(why error, awaits ...store.RunID) {
-	x.steps.left, x.steps.why, x.steps.awaits = true, why, awaits
+	x.steps.why, x.steps.awaits = why, awaits
+	x.steps.left.Store(true)
 	runtime.Goexit()
 }
 
@@ -104,7 +106,13 @@ func (x *Execution) Bounded(ctx context.Context) bool {
 func (x *Execution) Host() any { return x.pool.cfg.Host }
 
 // Left reports whether [Execution.Leave] stopped the handler's goroutine early.
-func (x *Execution) Left() bool { return x.steps != nil && x.steps.left }
+func (x *Execution) Left() bool { return x.steps != nil && x.steps.left.Load() }
+
+// awaitsReplay implements workerbridge.AwaitsReplay.
+func (x *Execution) awaitsReplay() bool {
+	cause := context.Cause(x.Context())
+	return x.steps.waits(cause) || errors.Is(cause, ErrShutdown) || errors.Is(cause, ErrPreempted) || isMisfit(x.steps.why)
+}
 
 // loggedRecords returns the value of [store.Report].Logged.
 func (s *workflowState) loggedRecords() uint32 {
@@ -118,5 +126,5 @@ func (s *workflowState) loggedRecords() uint32 {
 // until other runs finish. verdict is the cancellation cause of the handler's context.
 // If that cause is a canceled run or a lost lease, waits returns false regardless.
 func (s *workflowState) waits(verdict error) bool {
-	return s != nil && s.left && len(s.awaits) > 0 && rank(verdict) < rank(ErrCanceled)
+	return s != nil && s.left.Load() && len(s.awaits) > 0 && rank(verdict) < rank(ErrCanceled)
 }

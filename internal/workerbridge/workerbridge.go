@@ -23,6 +23,7 @@ type Operations[E any] struct {
 	GoroutineID    func(E) int64
 	CopyLog        func(E, context.Context, *slog.Logger)
 	DiscardReplay  func(E, error)
+	AwaitsReplay   func(E) bool
 	SharedState    func(E, func() any) any
 	Edition        func(E) edition.Edition
 
@@ -84,6 +85,10 @@ func CopyLog[E any](ctx context.Context, x E, to *slog.Logger) { operations[E]()
 // ignores its handler's result. The run is replayed at once if mismatch is nil, and
 // otherwise waits for compatible code. Any goroutine may call it.
 func DiscardReplay[E any](x E, mismatch error) { operations[E]().DiscardReplay(x, mismatch) }
+
+// AwaitsReplay reports whether the workflow attempt x is ending for a suspension, a shutdown or
+// a mismatch. Only its handler and its branches may call it.
+func AwaitsReplay[E any](x E) bool { return operations[E]().AwaitsReplay(x) }
 
 // SharedState returns the one value that the workflows in the pool of x share. The first
 // call creates it.

@@ -27,6 +27,8 @@ type uncommittedStepBuffer struct {
 
 	renewDeadline, keepDeadline []store.RunID // as in [store.WaitUpdate]
 
+	branches branchStepChanges
+
 	failedOn        lazySet[string] // goroutines whose failed inline steps are buffered
 	failedOnHandler bool            // one of them is the handler's own
 
@@ -72,7 +74,9 @@ func (b *uncommittedStepBuffer) addResume(child *store.Run, needs []store.RunID)
 	}
 }
 
-func (b *uncommittedStepBuffer) clearResumed() {
+// clearChanges forgets the changes to steps that exist.
+func (b *uncommittedStepBuffer) clearChanges() {
+	b.branches = branchStepChanges{}
 	b.resume, b.resumeAfter, b.renewDeadline, b.keepDeadline = nil, nil, nil, nil
 }
 
@@ -93,9 +97,9 @@ func (b *uncommittedStepBuffer) find(id store.RunID) *store.NewStep {
 	return nil
 }
 
-// hasRunnable reports whether any buffered step still has to execute.
+// hasRunnable reports whether any buffered step still has to execute, or to be stopped.
 func (b *uncommittedStepBuffer) hasRunnable() bool {
-	return len(b.resume) > 0 || slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Kind != store.StepValue })
+	return len(b.resume) > 0 || b.branches.pending() || slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Kind != store.StepValue })
 }
 
 func (b *uncommittedStepBuffer) hasCleanup() bool {
@@ -130,7 +134,7 @@ func (b *uncommittedStepBuffer) discard() (dropped lazySet[store.RunID]) {
 	})
 	b.steps, b.next = b.steps[:b.sent+len(kept)], nil
 	if b.sent == 0 { // otherwise the sent steps may need them
-		b.clearResumed()
+		b.clearChanges()
 	}
 	return dropped
 }

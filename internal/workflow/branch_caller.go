@@ -107,6 +107,11 @@ func (t *StepTracker) route(ctx context.Context) (*branchSet, error) {
 
 // admitStep checks that the caller may declare step. A canceled branch starts only cleanup.
 func (t *StepTracker) admitStep(ctx context.Context, step *store.Step) error {
+	if step.When == store.StepNow {
+		if err := t.dropIfDeferred(); err != nil {
+			return err
+		}
+	}
 	s, err := t.route(ctx)
 	if s == nil {
 		return err

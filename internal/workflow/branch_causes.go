@@ -2,10 +2,14 @@ package workflow
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // This file selects the failures of branches that a manual retry repeats.
@@ -54,6 +58,28 @@ func (t *StepTracker) listUnreceivedLocked() {
 	causes = causes[:min(len(causes), maxCauses)]
 	o.causes, o.unreceived, s.unreceived.listed = causes, causes, true
 	o.dirty = o.dirty || !slices.Equal(causes, o.savedCauses)
+	s.listFailedLocked()
+}
+
+// maxListedBranches limits the failed branches that a run stores for its reports.
+const maxListedBranches = 8
+
+// listFailedLocked has the next write store which branches have an unreceived error, so that
+// the nodes can report them while the run is suspended.
+func (s *branchSet) listFailedLocked() {
+	if !format.UnreceivedFailures.Open(&s.tracker.level) {
+		return
+	}
+	branches := slices.SortedFunc(maps.Keys(s.unreceived.byBranch), func(a, b *branch) int { return a.index - b.index })
+	var failed []store.UnreceivedFailure
+	for _, b := range branches[:min(len(branches), maxListedBranches)] {
+		text, _, _ := strings.Cut(fmt.Sprintf("%s failed: %v", b.name, s.unreceived.byBranch[b]), "\n")
+		failed = append(failed, store.UnreceivedFailure{Number: uint32(b.index), Error: worker.CutError(text)})
+	}
+	if !slices.EqualFunc(failed, s.progress.failed, func(a, b store.UnreceivedFailure) bool { return a.Number == b.Number }) {
+		s.progress.failed = failed
+		s.progress.markChanged()
+	}
 }
 
 // keepUnreceived adds the causes that were listed in advance to those of a failed attempt.

@@ -92,6 +92,7 @@ func (s *branchSet) exit() {
 	t := s.tracker
 	s.freezeProgress()
 	if s.current != s.handler {
+		s.current.unwinding = true
 		runtime.Goexit()
 	}
 

@@ -145,6 +145,10 @@ func (s *branchSet) idle(ctx context.Context) {
 		s.fail(s.deadlockError())
 		return
 	}
+	s.write(s.prepareIdleLocked)
+	if s.failure != nil {
+		return
+	}
 	if len(s.steps.soon) == 0 {
 		s.suspendIfIdle()
 	}
@@ -168,6 +172,12 @@ func (s *branchSet) idle(ctx context.Context) {
 	if s.stopping() {
 		s.suspendIfIdle()
 	}
+}
+
+func (s *branchSet) prepareIdleLocked(ctx context.Context) error {
+	t := s.tracker
+	t.deferred.blocked = t.deferred.blocked || !s.outcomes.replaying()
+	return s.releaseIfCaughtUpLocked(ctx)
 }
 
 // sleepBriefly is sleep for as long as it pays to stay in memory.
@@ -217,7 +227,7 @@ func (s *branchSet) suspendIfIdle() {
 
 // suspend ends the attempt until one of the steps finishes. It exits the caller.
 func (s *branchSet) suspend(awaits []store.RunID) {
-	s.stopped, s.suspended = true, true
+	s.stopped, s.suspended, s.current.unwinding = true, true, true
 	s.tracker.goroutines.stop(nil)
 	s.tracker.attempt.LeaveForAny(awaits...)
 }

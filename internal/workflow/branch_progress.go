@@ -34,6 +34,8 @@ type branchProgress struct {
 
 	pending map[uint32]*store.Run // unfinished cleanup steps; nil until a turn differs
 	held    lazySet[store.RunID]  // see [StepTracker.holdCleanupLocked]
+
+	failed []store.UnreceivedFailure // see [branchSet.listFailedLocked]
 }
 
 // stepNameHash identifies a step in a [store.BranchProgress]. It is a storage format.
@@ -44,7 +46,7 @@ func (p *branchProgress) init(order *releaseOrder, stored *store.BranchProgress)
 	if stored == nil {
 		return
 	}
-	p.lastStep = stored.LastStep
+	p.lastStep, p.failed = stored.LastStep, stored.Failed
 	for _, turn := range stored.Provisional {
 		p.turns = append(p.turns, &store.ProvisionalTurn{Outcome: turn.Outcome, Cleanup: slices.Clip(turn.Cleanup)})
 		for _, step := range turn.Cleanup {
@@ -55,7 +57,7 @@ func (p *branchProgress) init(order *releaseOrder, stored *store.BranchProgress)
 
 // record returns the value to store.
 func (p *branchProgress) record() *store.BranchProgress {
-	r := &store.BranchProgress{LastStep: p.lastStep}
+	r := &store.BranchProgress{LastStep: p.lastStep, Failed: p.failed}
 	for _, turn := range p.turns {
 		r.Provisional = append(r.Provisional, *turn)
 	}

@@ -38,6 +38,8 @@ type branchSet struct {
 	calls    backgroundCalls
 	watchdog *branchWatchdog
 
+	owned map[store.RunID]ownedStep
+
 	exclusive   *branchWait // no other wait returns before it
 	uncommitted store.RunID // the failed inline step that the current branch has just received
 	progressed  bool        // a new step has succeeded, which resets the run's failure count
@@ -66,12 +68,14 @@ type branch struct {
 	resume, parked chan struct{}
 	killed         bool // it exits when it is resumed
 	exited         bool
+	unwinding      bool // it has left a wait without returning from it
 
 	scope    *cancelScope
 	cancel   context.CancelFunc
 	canceled bool // before its latest turn
 
-	waiters []*branchWait // joins and races
+	waiters   []*branchWait // joins and races
+	awaitsAll []store.RunID // see [StepTracker.WaitAll]
 
 	// Set when its function returns.
 	rank   int        // among the branches that have, from 1
@@ -131,6 +135,7 @@ func (t *StepTracker) useBranches(ctx context.Context, feature string) (*branchS
 
 	s := &branchSet{tracker: t, handler: &branch{name: "the handler"}, byID: make(map[store.RunID]*branch)}
 	s.current = s.handler
+	s.owned = make(map[store.RunID]ownedStep)
 	s.outcomes.init(&t.order)
 	s.progress.init(&t.order, t.run.Waits().Branches)
 	s.unreceived.byBranch = make(map[*branch]error)
@@ -238,6 +243,7 @@ func (s *branchSet) park(w *branchWait) {
 		b.parked <- struct{}{}
 		<-b.resume
 		if b.killed {
+			b.unwinding = true
 			runtime.Goexit()
 		}
 		return

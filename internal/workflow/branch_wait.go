@@ -3,6 +3,7 @@ package workflow
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -32,6 +33,7 @@ func (s *branchSet) wait(ctx context.Context, id store.RunID) (*store.Run, error
 
 	r := w.outcome
 	s.steps.received.add(id)
+	delete(s.owned, id)
 	s.awaitRepeatedNeeds(ctx, r.ID)
 	s.forceReplay(ctx, r.ID)
 	return r, t.observe(ctx, r)
@@ -44,7 +46,12 @@ func (s *branchSet) awaitSteps(ctx context.Context, w *branchWait, ids []store.R
 	w.canceled = s.isCanceled(ctx)
 	if w.canceled {
 		w.end()
-		err = t.locked(ctx, func(logCtx context.Context) error { return s.abandonLocked(logCtx, ids) })
+		err = t.locked(ctx, func(logCtx context.Context) error {
+			if err := s.cancelStepsLocked(logCtx, w.branch, ids); err != nil {
+				return err
+			}
+			return s.abandonLocked(logCtx, ids)
+		})
 		return cmp.Or(err, context.Cause(ctx))
 	}
 
@@ -72,18 +79,28 @@ func (s *branchSet) awaitSteps(ctx context.Context, w *branchWait, ids []store.R
 // abandonCanceled gives up the steps of all canceled waits. A new signal wait needs that
 // even before their branches continue, or it would skip a signal that one of them holds.
 func (s *branchSet) abandonCanceled() {
-	var ids []store.RunID
 	waits := s.wakeups.takeCanceled()
 	s.admit()
-	for _, w := range waits {
+	byWait := make([][]store.RunID, len(waits))
+	for i, w := range waits {
 		for _, step := range w.steps {
-			ids = append(ids, step.id)
+			byWait[i] = append(byWait[i], step.id)
 		}
 		s.steps.release(w)
 	}
-	if len(ids) > 0 {
-		s.mustWrite(func(ctx context.Context) error { return s.abandonLocked(ctx, ids) })
+	ids := slices.Concat(byWait...)
+	if len(ids) == 0 {
+		return
 	}
+
+	s.mustWrite(func(ctx context.Context) error {
+		for i, w := range waits {
+			if err := s.cancelStepsLocked(ctx, w.branch, byWait[i]); err != nil {
+				return err
+			}
+		}
+		return s.abandonLocked(ctx, ids)
+	})
 }
 
 func (s *branchSet) abandonLocked(ctx context.Context, ids []store.RunID) error {

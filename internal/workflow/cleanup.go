@@ -19,7 +19,13 @@ func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep,
 	// makes a canceled run wait for its handler to return. Do so only if nothing else
 	// is buffered: a flush stores all buffered steps, and stored steps may start.
 	bufferWasEmpty := !t.hasBufferedLocked() && !t.outcomes.dirty
+	if err := t.markDeferredLocked(ctx, &n); err != nil {
+		return store.RunID{}, err
+	}
 	found, err := t.declareLocked(ctx, n, spec, sequential, plain)
+	if err == nil {
+		err = t.storeDeferredLocked(ctx)
+	}
 	if err == nil && n.Step.When == store.StepFinally && t.run.Spec.PauseOnFailure > 0 {
 		t.outcomes.noteFinally(found.id)
 	}
@@ -30,7 +36,8 @@ func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep,
 	// Also store the step at once if the handler was canceled. That handler is not
 	// replayed after a crash, so a buffered step would be lost.
 	stopping := (t.attempt.Ended() || t.interruption != nil) && store.SurvivesCancel(t.batch.steps)
-	if err != nil || found.record != nil || !stopping && (!bufferWasEmpty || t.wroteCleanup) {
+	urgent := !t.wroteCleanup || isDeferred(&n.Step) // no write follows a suspension
+	if err != nil || found.record != nil || !stopping && (!bufferWasEmpty || !urgent) {
 		return found.id, err
 	}
 	t.wroteCleanup = true

@@ -23,6 +23,9 @@ func (t *StepTracker) WaitExternal(ctx context.Context, id store.RunID, await Ex
 		return s.waitExternal(ctx, id, await)
 	}
 
+	if t.countDeclared() > 0 { // a handler without steps is no workflow
+		t.warnOfDeadline(ctx)
+	}
 	return t.awaitExternal(ctx, id, await)
 }
 

@@ -188,6 +188,10 @@ func (t *StepTracker) succeedLocked(ctx context.Context, next *store.Continuatio
 	if len(t.declared) == 0 {
 		t.batch.discard() // outcomes of other runs, which no step depends on
 	}
+	if err := t.storeFinalInputsLocked(ctx); err != nil {
+		return err
+	}
+	t.releaseHeldLocked()
 	t.batch.next, t.publisher.due = next, true
 	if err := t.flushFinalLocked(ctx); err != nil {
 		return err

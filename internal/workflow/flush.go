@@ -77,7 +77,7 @@ func (t *StepTracker) flushLocked(ctx context.Context) error {
 
 		t.batch.commit(len(add.Steps))
 		if !resend { // the update of a duplicate is ignored
-			t.batch.clearResumed()
+			t.batch.clearChanges()
 			t.batch.next = nil
 			t.outcomes.commit(add.Waits)
 			t.signals.commit(add.Waits)
@@ -127,7 +127,7 @@ func (t *StepTracker) updateWaitsLocked(ctx context.Context, u store.WaitUpdate)
 }
 
 func (t *StepTracker) hasBufferedLocked() bool {
-	return len(t.batch.steps)+len(t.batch.resume) > 0 || t.signals.needsFlush() || t.batch.next != nil
+	return len(t.batch.steps)+len(t.batch.resume) > 0 || t.batch.branches.pending() || t.signals.needsFlush() || t.batch.next != nil
 }
 
 // buildCommandLocked builds an AddSteps command from the buffered changes. The data it
@@ -168,6 +168,7 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 	}
 	update := store.WaitUpdate{Handled: t.outcomes.newlyHandled(add), Causes: t.outcomes.causes, Next: b.next, ResumeAfter: all[count:]}
 	update.RenewDeadline, update.KeepDeadline = b.renewDeadline, b.keepDeadline
+	update.Cancel, update.Hold, update.Release = b.branches.cancel, b.branches.hold, b.branches.release
 	for _, id := range b.resume {
 		update.Resume = append(update.Resume, store.RunCommand{ID: id})
 	}
@@ -176,7 +177,7 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 	if first && err == nil {
 		update.InheritUnread, err = t.inheritance.hasUnreadSignals(ctx)
 	}
-	if first || len(update.Handled)+len(update.Withdraw)+len(update.Resume) > 0 || update.Next != nil ||
+	if first || len(update.Handled)+len(update.Withdraw)+len(update.Resume) > 0 || update.Next != nil || b.branches.pending() ||
 		!slices.Equal(update.Causes, t.outcomes.savedCauses) {
 		add.Waits = new(update)
 	}

@@ -128,6 +128,11 @@ func (h *stepInheritance) inheritOutcome(ctx context.Context, step *store.Step, 
 	if r == nil || !sameKind(r.Step, step) || r.Spec.Task != spec.Task {
 		return err
 	}
+	if retryplan.StoppedWithBranch(r) {
+		step.More = step.More.Clone()
+		step.More.Held = true
+		return nil
+	}
 	received := r.State == store.Succeeded && r.Answer() != nil
 	var cleanedUp []retryplan.Policy
 	for i := 0; received && i < len(r.Step.Needs); i++ { // the node lists them in place of the dependencies

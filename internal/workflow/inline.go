@@ -32,6 +32,9 @@ type InlineStepResult struct {
 // buffered, and is stored with the workflow's next write. If the handler fails before
 // that write, the error is discarded and a retry calls fn again.
 func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc) (out InlineStepResult, err error) {
+	if err := t.dropIfDeferred(); err != nil {
+		return out, err
+	}
 	switch s, err := t.route(ctx); {
 	case err != nil:
 		return out, err

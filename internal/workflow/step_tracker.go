@@ -60,6 +60,8 @@ type StepTracker struct {
 	external   lazySet[store.RunID] // other runs whose results this attempt recorded
 	branchIDs  lazySet[store.RunID] // declared, but not steps
 	publisher  queryableStatePublisher
+	held       heldSteps
+	deferred   deferredInputs
 	versions   map[string]int
 	copies     map[Dependency]store.RunID // see [StepTracker.CopyDependency]
 
@@ -134,6 +136,9 @@ func (t *StepTracker) DeclareGuarded(ctx context.Context, n store.NewStep, spec 
 		}
 		found, err := t.declareLocked(logCtx, n, spec, sequential, plain)
 		id = found.id
+		if err == nil && n.Step.Kind == store.StepTask {
+			t.noteOwnerLocked(ctx, id)
+		}
 		return err
 	})
 	return id, err
@@ -167,11 +172,15 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 			return found, mismatchErrorf("step %q waits for update %q in only one of the recorded run and the current code", n.Step.Name, spec.Task)
 		}
 		t.history.noteRepeatedNeeds(r, n.Step.Needs, t.declared)
+		t.holdRecordedLocked(r)
 	}
 	if n.Step.When != store.StepNow && t.callerBranches() != nil {
 		if found.record, err = t.confirmCleanupLocked(ctx, found.record, &n); err != nil {
 			return found, err
 		}
+	}
+	if t.redeclareDeferredLocked(ctx, found.record, &n, plain) {
+		return found, nil
 	}
 	if err := t.guardInputLocked(ctx, found, &n, spec, plain); err != nil || found.record != nil {
 		return found, err
@@ -188,6 +197,7 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 		t.declared[found.id] = n.Step.Name
 		t.addedWork = true
 		t.batch.addResume(found.previous, n.Step.Needs)
+		t.holdResumedLocked(found.previous, n.Step.Needs)
 		t.continueChildDeadlineLocked(found.previous)
 		t.endStreamReplayLocked()
 	} else {
@@ -200,6 +210,7 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 			t.publisher.newStep = t.publisher.newStep || found.previous == nil && t.history.pastRecords()
 		}
 		t.keepCleanupOrder(&n.Step, found.previous)
+		t.holdNewLocked(&n, found.previous)
 		t.addLocked(n, spec)
 	}
 	if t.draining && t.callerBranches() != nil {

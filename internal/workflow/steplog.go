@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -71,4 +72,6 @@ type PublicAPIAdapter interface {
 	ValueSpec() *store.Spec
 	// MaxPayload returns the size limit of a result, in bytes.
 	MaxPayload() int
+	// Usage returns the reporter of the process that executes the attempt.
+	Usage() *usage.Reporter
 }

@@ -154,6 +154,7 @@ func (t *StepTracker) finishWaitAnyLocked(ctx context.Context, runs []*store.Run
 // same error. The subject parameter names the step to store the error under: the
 // awaited step itself, or the step that represents a WaitAny call.
 func (t *StepTracker) waitFirst(ctx context.Context, subject store.RunID, ids []store.RunID) (runs []*store.Run, first int, err error) {
+	t.warnOfDeadline(ctx)
 	var waitErr *returnedStepError
 	err = t.withLock(ctx, func(logCtx context.Context) (err error) {
 		if err := t.markConcurrentLocked(logCtx); err != nil {
@@ -233,6 +234,7 @@ func (t *StepTracker) firstFinishedLocked(ctx context.Context, ids []store.RunID
 	for confirmed := len(runs) == 1; ; {
 		first := earliest(runs)
 		if first < 0 {
+			t.deferred.blocked = true
 			t.publishBeforeBlockingLocked()
 			return -1, t.flushLocked(ctx)
 		}

@@ -28,7 +28,7 @@ const (
 // The reasons for [Resume] and [Repeat]. Their values are part of the public API.
 const (
 	Failed              Reason = "failed"
-	Interrupted         Reason = "interrupted" // canceled with its workflow
+	Interrupted         Reason = "interrupted" // canceled with its workflow or branch
 	Skipped             Reason = "skipped"
 	Requested           Reason = "requested"
 	Cleanup             Reason = "cleanup" // an Undo or Finally step

@@ -196,7 +196,18 @@ func failureReason(r *store.Run) Reason {
 	return Failed
 }
 
-// endedWithParent reports whether step r was canceled only because its workflow ended.
+// StoppedWithBranch reports whether the finished step r was canceled with its branch, or has not
+// been released since. A retry holds the step that continues it; see [store.StepMore].Held.
+func StoppedWithBranch(r *store.Run) bool {
+	more := r.Step.More
+	return more != nil && (more.Held && r.State != store.Succeeded || more.BranchCanceled && endedWithParent(r))
+}
+
+// WasInterrupted reports whether step r was canceled before it had an outcome of its own.
+func WasInterrupted(r *store.Run) bool { return failureReason(r) == Interrupted }
+
+// endedWithParent reports whether step r was canceled only because its workflow ended, or
+// with its branch.
 func endedWithParent(r *store.Run) bool {
 	if isLegacy(r) {
 		return legacyEndedWithParent(r)

@@ -88,6 +88,7 @@ func (x *Restart) Outcome(name string) (Outcome, error) {
 	}
 
 	switch {
+	case StoppedWithBranch(r): // it is not inherited, but makes the handler hold the step
 	case r.State == store.Succeeded && r.Step.Kind == store.StepSignal:
 		cleanedUp, err := x.cleanedUpBefore(owner, r)
 		return Outcome{r, cleanedUp}, err
@@ -127,7 +128,7 @@ func (x *Restart) withAtMostOnce(r *store.Run) (*store.Run, error) {
 // outcome r. cleanedUp holds the policies of the steps in [Outcome].CleanedUp.
 func Inherits(r *store.Run, declared Policy, cleanedUp []Policy) bool {
 	switch {
-	case r.Step.When != store.StepNow:
+	case r.Step.When != store.StepNow, StoppedWithBranch(r):
 		return false
 	case isProtected(r):
 		return true

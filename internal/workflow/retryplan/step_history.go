@@ -81,6 +81,7 @@ func firstReaction(run *store.Run, histories []*stepHistory) uint32 {
 		r := h.latest()
 		switch {
 		case h.decision.Action == Keep && !newlyResolved(run, r) || r.Step.When != store.StepNow:
+		case StoppedWithBranch(r): // it recurs, unless a failure that is repeated had caused it
 		case isMarker(r) && !slices.Contains(run.Waits().Causes, r.ID): // the wait has succeeded since
 		case r.Step.Kind == store.StepValue: // numbered at the moment that the handler received it
 			first = min(first, h.position()+1)

@@ -1,0 +1,98 @@
+package workflow
+
+import (
+	"context"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/edition"
+	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// This file cancels the task steps that a canceled branch waits for; see
+// [edition.BranchCancelsSteps]. The cancellation is stored in one command with the turn that
+// caused it, so every replay cancels the branch before it could receive such a step's outcome.
+// The state machine spares the steps that cleanup may have to revert.
+
+// An ownedStep is a task step that is canceled with the branch that declared it.
+type ownedStep struct {
+	branch *branch
+	done   <-chan struct{} // of the context with which it was declared
+}
+
+// noteOwnerLocked is called when the ordinary task step id has been declared with ctx. A held
+// step needs an owner in every process, since the edition has had its effect.
+func (t *StepTracker) noteOwnerLocked(ctx context.Context, id store.RunID) {
+	if t.branches.Load() == nil || !t.held.steps[id] && !workerbridge.Follows(t.attempt, edition.BranchCancelsSteps) {
+		return
+	}
+	if s := t.callerBranches(); s != nil && s.current != s.handler {
+		s.owned[id] = ownedStep{s.current, ctx.Done()}
+	}
+}
+
+// WaitAll calls wait, which waits for one future after another, and stops at the first error.
+// If the caller is a branch and is canceled, it counts as waiting for all the steps in ids.
+func (t *StepTracker) WaitAll(ctx context.Context, ids func() []store.RunID, wait func() error) error {
+	s := t.callerBranches()
+	if s == nil || len(s.owned) == 0 {
+		return wait()
+	}
+
+	b := s.current
+	b.awaitsAll = ids()
+	err := wait()
+	if err != nil && ctx.Err() != nil && !s.stopping() { // it may have been waiting for a branch
+		s.mustWrite(func(logCtx context.Context) error { return s.cancelStepsLocked(logCtx, b, nil) })
+	}
+	b.awaitsAll = nil
+	return err
+}
+
+// cancelStepsLocked buffers the cancellation of the steps that b owns, among ids and those of
+// its WaitAll, if b is canceled. It spares the steps for which another branch waits.
+func (s *branchSet) cancelStepsLocked(ctx context.Context, b *branch, ids []store.RunID) error {
+	t := s.tracker
+	if len(s.owned) == 0 || b == s.handler || !b.scope.isCanceled() {
+		return nil
+	}
+	if ok, err := t.level.reaches(ctx, format.BranchCancellation.Level()); !ok {
+		return err
+	}
+
+	for _, list := range [...][]store.RunID{ids, b.awaitsAll} {
+		for _, id := range list {
+			if step := s.owned[id]; step.branch != b || !chansync.IsClosed(step.done) || s.steps.byID[id] != nil {
+				continue
+			}
+			delete(s.owned, id)
+			delete(t.held.steps, id)
+			needed, err := t.needsCancelLocked(ctx, id)
+			if err != nil {
+				return err
+			}
+			if needed {
+				t.batch.branches.cancel = append(t.batch.branches.cancel, id)
+			}
+		}
+	}
+	return nil
+}
+
+// needsCancelLocked is false if step id has finished, or an earlier attempt has canceled it.
+func (t *StepTracker) needsCancelLocked(ctx context.Context, id store.RunID) (bool, error) {
+	if t.batch.has(id) {
+		return true, nil
+	}
+	r, err := t.log.Step(ctx, id)
+	if err != nil {
+		return false, err
+	}
+	return !r.State.Final() && (r.Step.More == nil || !r.Step.More.BranchCanceled), nil
+}
+
+// branchStepChanges holds the buffered fields of a [store.WaitUpdate] with the same names.
+type branchStepChanges struct{ cancel, hold, release []store.RunID }
+
+func (c *branchStepChanges) pending() bool { return len(c.cancel)+len(c.hold)+len(c.release) > 0 }
