@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -85,18 +86,28 @@ func shipInPool(ctx context.Context, orders []string) (map[string]string, error)
 	return tracking, err
 }
 
-func shipInTime(ctx context.Context, order string) (string, error) {
+func shipInTime(ctx context.Context, parcel string) (string, error) {
 	shipping := scheduler.Go(ctx, "shipping", func(ctx context.Context) (string, error) {
-		return packAndMail(ctx, order)
+		mailing := MailParcel.Step(ctx, "mail", parcel)
+		if number, err := mailing.Wait(ctx); ctx.Err() == nil {
+			return number, err
+		}
+		ctx = context.WithoutCancel(ctx)
+		_ = mailing.Cancel(ctx) // fails if the step has just finished
+		return mailing.Wait(ctx)
 	})
 	winner, err := scheduler.WaitAny(ctx, "shipped or late", shipping, scheduler.Timer(ctx, "limit", 15*time.Minute))
+	if err == nil && winner == 1 {
+		err = shipping.Cancel(ctx)
+	}
 	if err != nil {
 		return "", err
 	}
-	if winner == 1 {
-		return "late", shipping.Cancel(ctx)
+	number, err := shipping.Wait(ctx)
+	if errors.Is(err, scheduler.ErrCanceled) {
+		return "late", nil
 	}
-	return shipping.Wait(ctx)
+	return number, err
 }
 
 // wantBranchResult runs a workflow whose steps take ten minutes each, and that gets two pledges.
@@ -119,5 +130,27 @@ func TestBranches_GuideWorkflows(t *testing.T) {
 	wantBranchResult(t, raiseFunds, 50, 70, 0)
 	wantBranchResult(t, raiseFunds, 100, 70, 24*time.Hour)
 	wantBranchResult(t, shipInPool, []string{"a", "b", "c", "d"}, map[string]string{"a": "a", "b": "b", "c": "c", "d": "d"}, 40*time.Minute)
-	wantBranchResult(t, shipInTime, "a", "late", 20*time.Minute)
+	wantBranchResult(t, shipInTime, "a", "a", 10*time.Minute)
+}
+
+func TestBranches_LateParcelIsNeverMailed(t *testing.T) {
+	task := scheduler.NewTask[string, string]("workflow")
+	for _, edition := range [][]scheduler.Option{nil, {scheduler.WithEdition(2027)}} {
+		var recovered atomic.Bool
+		mail := func(_ context.Context, parcel string) (string, error) {
+			if recovered.Load() {
+				t.Error("the parcel was mailed after the timeout")
+			}
+			return parcel, errors.New("the carrier is down")
+		}
+		schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+			run := apitest.Enqueue(t, s.Scheduler, task, "a")
+			s.Advance(16 * time.Minute)
+			recovered.Store(true)
+			got, err := run.Wait(t.Context())
+			apitest.NoError(t, err)
+			apitest.WantEqual(t, "result", got, "late")
+		}, append(edition, scheduler.WithHandler(task, shipInTime), scheduler.WithHandler(MailParcel, mail),
+			schedulertest.ForceReplay(t), schedulertest.CheckInputs(t), apitest.ProductionRetention)...)
+	}
 }
