@@ -16,7 +16,7 @@ var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	DiscardReplay:  (*Execution).discardReplay,
 	AwaitsReplay:   (*Execution).awaitsReplay,
 	SharedState:    (*Execution).sharedState,
-	Edition:        func(x *Execution) edition.Edition { return x.pool.edition },
+	Edition:        (*Execution).edition,
 	Now:            func(x *Execution) time.Time { return time.Unix(0, x.pool.now().wall) },
 
 	AppendItem:       (*Execution).appendItem,
@@ -30,3 +30,11 @@ var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	SetEdition:  func(pool any, e edition.Edition) { pool.(*Pool).edition = e },
 	SetHandlers: func(pool, handlers any) { pool.(*Pool).setHandlers(handlers.(map[string]Handler)) },
 })
+
+// edition returns the edition of the attempt's pool. A zero Execution has none.
+func (x *Execution) edition() edition.Edition {
+	if x.pool == nil {
+		return edition.None
+	}
+	return x.pool.edition
+}
