@@ -29,6 +29,22 @@ const (
 	// BranchCancelsSteps cancels the task steps that a canceled branch waits for.
 	BranchCancelsSteps
 
+	// DefaultRetryStates makes a bulk retry without states select what it does over HTTP.
+	DefaultRetryStates
+
+	// DeclaredChanges applies a declaration's change of a calendar, or of whether a schedule is paused.
+	DeclaredChanges
+
+	// RegisteredOptions takes the options that a task's definition leaves unset from the
+	// registered task.
+	RegisteredOptions
+
+	// ContextCauses makes the cause of a handler's cancellation match an error of package context.
+	ContextCauses
+
+	// RetriedForbidden retries an HTTP task's 403 response if it has a Retry-After header.
+	RetriedForbidden
+
 	ruleCount
 )
 
@@ -39,6 +55,11 @@ var introduced = [ruleCount]Edition{
 	RepeatedWorkGuard:         2027,
 	DeferredSteps:             2027,
 	BranchCancelsSteps:        2027,
+	DefaultRetryStates:        2027,
+	DeclaredChanges:           2027,
+	RegisteredOptions:         2027,
+	ContextCauses:             2027,
+	RetriedForbidden:          2027,
 }
 
 // An Edition is a frozen set of rules, named by a year.
