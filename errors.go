@@ -132,7 +132,10 @@ var (
 )
 
 // Errors that explain why an attempt or run was cut short. They appear as the cause
-// of a handler's canceled context, or wrapped in a [RunError].
+// of a handler's canceled context, or wrapped in a [RunError]. Compare them with [errors.Is].
+//
+// With [WithEdition], a cause that matches ErrTimeout also matches [context.DeadlineExceeded],
+// and any other matches [context.Canceled]. A RunError matches neither.
 var (
 	ErrLeaseLost = worker.ErrLeaseLost // the run may have been reassigned
 	ErrTimeout   = worker.ErrTimeout   // the attempt timed out

@@ -74,14 +74,14 @@ func (c *handlerContext) std() context.Context {
 		return in.ctx
 	}
 
-	in := new(cancelableContext)
+	x, in := (*Execution)(c), new(cancelableContext)
 	in.ctx, in.cancel = context.WithCancelCause(c.pool.base)
 	if at, ok := c.Deadline(); ok && c.cause == nil {
-		in.ctx, in.stop = context.WithDeadlineCause(in.ctx, at, c.timedOut())
+		in.ctx, in.stop = context.WithDeadlineCause(in.ctx, at, x.handlerCause(c.timedOut()))
 	}
 
 	if c.cause != nil {
-		in.cancel(c.cause)
+		in.cancel(x.handlerCause(c.cause))
 	}
 
 	c.inner.Store(in)
@@ -110,7 +110,7 @@ func (x *Execution) end(cause error) {
 	x.mu.Unlock()
 
 	if in != nil {
-		in.cancel(cause)
+		in.cancel(x.handlerCause(cause))
 	}
 }
 
