@@ -20,6 +20,9 @@ import (
 	"unicode"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/edition"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // Request is the input of an [HTTP] task. If its parameters or body are not what the
@@ -80,7 +83,8 @@ type Endpoint struct {
 	// Judge classifies a response: nil is success, a [scheduler.Permanent] error
 	// fails the run, and any other error is retried. By default 2xx succeeds; 408,
 	// 425, 429 and 5xx are retried, as is a 409 that follows an earlier attempt or
-	// has a Retry-After header; the rest fail permanently. Redirects are not followed.
+	// has a Retry-After header, and with [scheduler.WithEdition] a 403 that has one.
+	// The rest fail permanently. Redirects are not followed.
 	//
 	// A retry waits for the longer of the run's backoff and Retry-After, which is
 	// capped at an hour. Return [scheduler.RetryAfter] to override both.
@@ -205,7 +209,7 @@ func (c *httpRunner) readResponse(ctx context.Context, resp *http.Response, secr
 	if c.Judge != nil {
 		return response, c.Judge(response)
 	}
-	return response, judgeStatus(resp, body, scheduler.Current(ctx).Attempt())
+	return response, judgeStatus(ctx, resp, body)
 }
 
 func (c *httpRunner) request(ctx context.Context, in Request, secrets map[string]string) (*http.Request, error) {
@@ -325,9 +329,9 @@ func quote(text string) []byte {
 }
 
 // judgeStatus converts an HTTP status to an error. It is the default [Endpoint].Judge.
-func judgeStatus(resp *http.Response, body []byte, attempt int) error {
+func judgeStatus(ctx context.Context, resp *http.Response, body []byte) error {
 	const maxExcerpt = 1 << 10
-	code := resp.StatusCode
+	code, asksToRetry := resp.StatusCode, resp.Header.Get("Retry-After") != ""
 	err := fmt.Errorf("%s returned %s: %s", resp.Request.URL.Host, resp.Status, bytes.TrimSpace(body[:min(len(body), maxExcerpt)]))
 	switch {
 	case code/100 == 2:
@@ -336,8 +340,11 @@ func judgeStatus(resp *http.Response, body []byte, attempt int) error {
 		return scheduler.Permanent(fmt.Errorf("%s returned %s: redirects are not followed; use the target URL", resp.Request.URL.Host, resp.Status))
 	case code == http.StatusRequestTimeout, code == http.StatusTooEarly, code == http.StatusTooManyRequests, code/100 == 5:
 		return err
-	case code == http.StatusConflict && (attempt > 1 || resp.Header.Get("Retry-After") != ""):
+	case code == http.StatusConflict && (asksToRetry || scheduler.Current(ctx).Attempt() > 1):
 		// An earlier request with the same idempotency key may still be in progress.
+		return err
+	case code == http.StatusForbidden && asksToRetry && workerbridge.Follows(worker.Current(ctx), edition.RetriedForbidden):
+		// Some services, such as GitHub, report a rate limit in this way.
 		return err
 	}
 	return scheduler.Permanent(err)

@@ -202,6 +202,37 @@ func TestHTTP_ClassifiesResponse(t *testing.T) {
 	}
 }
 
+func TestHTTP_RetriesForbiddenWithEdition(t *testing.T) {
+	for name, c := range map[string]struct {
+		header   string
+		edition  bool
+		attempts int
+	}{
+		"with Retry-After":    {"0", true, 2},
+		"without Retry-After": {"", true, 1},
+		"without the edition": {"0", false, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var responses atomic.Int32
+			address := serve(t, func(w http.ResponseWriter, _ *http.Request) {
+				if responses.Add(1) == 1 {
+					w.Header().Set("Retry-After", c.header)
+					w.WriteHeader(http.StatusForbidden)
+				}
+			})
+			task := exec.HTTP("t", scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Attempts: 2}))
+			opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), exec.WithHTTP(task, exec.Endpoint{URL: address, Allow: loopback})}
+			if c.edition {
+				opts = append(opts, scheduler.WithEdition(2027))
+			}
+			s, _ := start(t, opts...)
+			if run, _, err := runTask(t, s, task, exec.Request{}); (err == nil) != (c.attempts == 2) || run.Attempt != c.attempts {
+				t.Errorf("got %v after %d attempts, want %d", err, run.Attempt, c.attempts)
+			}
+		})
+	}
+}
+
 // A service returns 409 while it is still processing the first request.
 func TestHTTP_RetriesConflictWithEarlierAttempt(t *testing.T) {
 	var calls atomic.Int32

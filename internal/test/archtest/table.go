@@ -191,7 +191,7 @@ var Escapement = ImportPolicy{
 			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/schedule/trigger", "internal/textparse", "internal/threshold", "internal/trailer", "internal/workerbridge",
 		}},
 		{Path: "worker/remote/remotepb/..."},
-		{Path: "worker/exec", May: []string{".", "store", "worker", "internal/bridge"}},
+		{Path: "worker/exec", May: []string{".", "store", "worker", "internal/bridge", "internal/workerbridge"}},
 		// A test in the ai module checks these rows.
 		{Path: "ai", May: []string{".", "console", "engine/cron", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind", "ai/internal/lintgroup", "ai/internal/overflow", "ai/internal/secret"}}, // never the root's internal packages
 		{Path: "ai/internal/...", May: []string{"ai/internal/textparse"}},
