@@ -138,7 +138,10 @@ func NamedCalendar(name string) Calendar {
 }
 
 // WithCalendar creates a named calendar at startup, before schedules are declared.
-// It does not modify an existing one; use [Scheduler.SetCalendar]. The log and
+// With [WithEdition], a change of c replaces the stored calendar, unless the generation
+// is older; see [WithApp]. An unchanged c leaves edits by [Scheduler.SetCalendar] alone.
+//
+// Without the edition, it never modifies an existing calendar. The log and
 // [Scheduler.Lint] report a change of c that is ignored for that reason.
 func WithCalendar(name string, c Calendar) Option {
 	return declaration(func(o *schedulerConfig) {

@@ -24,3 +24,11 @@ func WithEdition(year int) Option {
 		c.Edition = e
 	})
 }
+
+// editionOf returns the edition of s, which may be nil or zero.
+func editionOf(s *Scheduler) edition.Edition {
+	if s == nil || s.components == nil {
+		return edition.None
+	}
+	return componentsOf(s).cfg.Edition
+}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -113,7 +114,7 @@ func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates boo
 	if err := reviewCalls(ctx, s, calls); err != nil {
 		return nil, res, err
 	}
-	e, err := newEnqueue(ctx, calls, componentsOf(s).cfg.MaxPayload, hosts(s, worker.Current(ctx)))
+	e, err := newEnqueue(ctx, componentsOf(s).cfg.Edition, calls, componentsOf(s).cfg.MaxPayload, hosts(s, worker.Current(ctx)))
 	if err != nil {
 		return nil, res, err
 	}
@@ -171,7 +172,7 @@ func withHandlerTenant(c Call, tenant string) Call {
 // Set fromLocalHandler if the caller is a handler running on this scheduler. A Call
 // that reuses the ID of that handler's own run then fails with [ErrInvalid]. Otherwise
 // it would fail with [ErrConflict], which looks as if an earlier enqueue had succeeded.
-func newEnqueue(ctx context.Context, calls []Call, maxPayload int, fromLocalHandler bool) (*store.Enqueue, error) {
+func newEnqueue(ctx context.Context, ed edition.Edition, calls []Call, maxPayload int, fromLocalHandler bool) (*store.Enqueue, error) {
 	calls = inheritTenant(ctx, calls)
 	caller := worker.Current(ctx)
 	e := &store.Enqueue{Runs: make([]store.NewRun, len(calls))}
@@ -200,7 +201,7 @@ func newEnqueue(ctx context.Context, calls []Call, maxPayload int, fromLocalHand
 		n := &e.Runs[i]
 		*n = store.NewRun{
 			ID: set.id, Spec: spec, Input: c.input, Unique: c.unique(), Key: c.key(), Meta: c.meta(),
-			Tried: set.tried, Trace: set.trace, ByName: set.byName(), Debounce: c.storedDebounce(), InputSchedule: set.inputSchedule, Tick: set.tick,
+			Tried: set.tried, Trace: set.trace, ByName: set.inheritance(ed.Has(edition.RegisteredOptions)), Debounce: c.storedDebounce(), InputSchedule: set.inputSchedule, Tick: set.tick,
 			ChosenAttempts: set.chosenAttempts(),
 		}
 		n.Clock, n.Due = set.due()

@@ -47,6 +47,8 @@ type runSettings struct {
 
 	own store.ByName // which options were set; see [runSettings.byName]
 
+	ofTask bool // they derive from [NewTask], not from a stored run or registered defaults
+
 	overrides []RunOption // applied after the task's; see [Call.origin]
 	removed   []string    // resources, as entries of a [runspec.Origin]
 

@@ -155,9 +155,12 @@ func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 // RetryMany calls [Scheduler.RetryNow] for the newest f.Limit matching runs, and
 // returns the number retried. It skips successful and deleted runs, and running ones
 // unless they are paused by [PauseOnFailure]. It is safe to repeat after an error.
-// Set f.States or f.Retrying, or delayed runs will also start immediately. Runs with
-// [Run].OutcomeUnknown are skipped too: check whether each one took effect before you
-// retry it. A failed step is retried only through its workflow, which f must match.
+// Runs with [Run].OutcomeUnknown are skipped too: check whether each one took effect before
+// you retry it. A failed step is retried only through its workflow, which f must match.
+//
+// With [WithEdition], a filter without States or Retrying selects failed and expired runs,
+// those that wait for a retry, and those paused on failure. Without the edition, it also
+// retries canceled runs and starts delayed ones immediately.
 //
 // The finished runs of a key in an ordered queue are retried in the order in which they
 // were enqueued, and f.Limit takes the oldest of them. A finished run is skipped if a
@@ -169,6 +172,8 @@ func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 // Other errors: [ErrInvalid] if f has no condition besides Limit, and those of
 // [Scheduler.Runs] and [Scheduler.RetryNow].
 func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
+	f, byDefault := withRetryStates(f, editionOf(s))
+
 	var mu sync.Mutex // guards the variables below; retries run concurrently
 	unresumable, last, lastErr := 0, RunID{}, error(nil)
 	retry := func(ctx context.Context, id RunID) error {
@@ -183,6 +188,9 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 
 	var steps usage.SkippedSteps
 	n, err := changeMany(ctx, s, f, nil, "retry", (*node.RunService).RetryBatches, retry, func(r *Run) bool {
+		if byDefault && !isRetriedByDefault(r) {
+			return true
+		}
 		if r.State.Final() && !r.Parent.IsZero() && !s.needsSeparateRetry(r, &f) { // steps are retried through their parent
 			steps.Add(store.RunID(r.ID), store.RunState(r.State))
 			return true

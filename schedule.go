@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
@@ -128,8 +129,12 @@ func MaxRuns(n int) ScheduleOption {
 	return scheduleOption(func(d *scheduleBuilder) { d.def.Schedule.MaxRuns = uint64(n) })
 }
 
-// Paused creates the schedule paused. It has no effect on an existing schedule. The log
-// and [Scheduler.Lint] report a declaration that adds or removes it later.
+// Paused creates the schedule paused. With [WithEdition], a declaration that adds or removes
+// it also pauses or resumes an existing schedule, unless its generation is older; see [WithApp].
+// An unchanged declaration leaves a pause or resume at run time alone.
+//
+// Otherwise, and in [Scheduler.Schedule], it has no effect on an existing schedule. The log and
+// [Scheduler.Lint] report a declaration's change that is ignored.
 func Paused() ScheduleOption {
 	return scheduleOption(func(d *scheduleBuilder) { d.def.Schedule.Paused = true })
 }
@@ -236,6 +241,7 @@ func (c *schedulerConfig) declarations() *reconcile.Config {
 		App: c.App, Generation: c.Generation, Prune: c.prune, Zone: c.zone, MaxPayload: c.MaxPayload,
 		Schedules: c.schedules, File: c.scheduleFile, Sources: c.sources, StrictFiles: c.strictFiles, Calendars: c.calendars,
 		Queues: c.Queues, Tenants: c.Tenants, Authoritative: c.hasAuthoritativeFiles(),
+		AppliesChanges: c.Edition.Has(edition.DeclaredChanges),
 		Task: func(name string) *reconcile.TaskDefaults {
 			strict := c.strictInputs
 			c := c.handlerSource(name)
@@ -271,6 +277,9 @@ func (c *schedulerConfig) addSchedule(d *reconcile.ScheduleDefinition, err error
 func (c *schedulerConfig) finalizeSchedules(defs []*reconcile.ScheduleDefinition) {
 	c.errs = append(c.errs, c.declarations().FinalizeDeclared(defs)...)
 	for _, d := range defs {
+		if c.Edition.Has(edition.RegisteredOptions) && d.Origin != nil {
+			d.ByName = d.Origin.Flags | store.Inherits
+		}
 		if err := d.CheckFires(); err != nil {
 			c.addError(fmt.Errorf("schedule %q: %w", d.Schedule.ID, err))
 		}

@@ -332,6 +332,7 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 		return s.await(ctx, RunID(id), true)
 	},
 	WithHandlerTenant: withHandlerTenant,
+	RetriedByDefault:  isRetriedByDefault,
 	DefaultRetention:  func() Option { return WithRetention(defaultRetention) },
 
 	WithRawInput: withRawInput,

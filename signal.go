@@ -358,7 +358,7 @@ func (s *Scheduler) prepareSignal(ctx context.Context, req *SignalRequest) (*sto
 	if err := reviewCall(ctx, s, req.Start); err != nil {
 		return nil, err
 	}
-	e, err := newEnqueue(ctx, []Call{*req.Start}, cfg.MaxPayload, false)
+	e, err := newEnqueue(ctx, cfg.Edition, []Call{*req.Start}, cfg.MaxPayload, false)
 	if err != nil {
 		return nil, err
 	}

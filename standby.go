@@ -100,7 +100,7 @@ func forwardEnqueue(ctx context.Context, s *Scheduler, owner ownerClient, calls 
 		return nil, nil
 	}
 	cfg := componentsOf(s).cfg
-	e, err := newReviewedEnqueue(ctx, s, calls, cfg.MaxPayload, false)
+	e, err := newReviewedEnqueue(ctx, s, cfg.Edition, calls, cfg.MaxPayload, false)
 	if err != nil {
 		return nil, err
 	}

@@ -37,9 +37,9 @@ type None = struct{}
 // [ErrInvalid].
 //
 // Nodes and workers register the defaults of the tasks they handle with the cluster,
-// which applies them to runs that only name the task, as over HTTP. A task that is
-// declared without options is such a name: its runs get the registered defaults, unless
-// a call overrides them.
+// which applies them to runs that only name the task, as over HTTP. With [WithEdition],
+// each option that neither defaults nor the call sets comes from the registered ones. Without
+// the edition, that holds only for a task that is declared without any options.
 func NewTask[In, Out any](name string, defaults ...RunOption) Task[In, Out] {
 	return Task[In, Out]{name: name, base: newTaskSettings(name, reflect.TypeFor[In](), reflect.TypeFor[Out](), defaults)}
 }
@@ -51,6 +51,8 @@ func newTaskSettings(name string, in, out reflect.Type, defaults []RunOption) *r
 	if base.apply(defaults); len(defaults) == 0 {
 		base.own = store.Inherits
 	}
+	base.own &^= store.OwnAttempts // AtMostOnce overrides a default, and conflicts only with a call's attempts
+	base.ofTask = true
 	base.encode()
 	return base
 }
@@ -392,6 +394,15 @@ func (s *runSettings) byName() store.ByName {
 		return 0
 	}
 	return s.own
+}
+
+// inheritance is [runSettings.byName] for a caller that may follow the rule
+// edition.RegisteredOptions, under which no definition of a task counts as full.
+func (s *runSettings) inheritance(registeredOptions bool) store.ByName {
+	if registeredOptions && s.ofTask {
+		return s.own | store.Inherits
+	}
+	return s.byName()
 }
 
 // origin tells the options that were passed to c from those of its task.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/telemetry"
@@ -52,12 +53,12 @@ func handlerClient(ctx context.Context) (c Client) {
 }
 
 // newReviewedEnqueue is [newEnqueue] after [reviewCalls], for a client of another package.
-func newReviewedEnqueue(ctx context.Context, client any, calls []Call, maxPayload int, fromLocalHandler bool) (*store.Enqueue, error) {
+func newReviewedEnqueue(ctx context.Context, client any, ed edition.Edition, calls []Call, maxPayload int, fromLocalHandler bool) (*store.Enqueue, error) {
 	c, _ := client.(Client)
 	if err := reviewCalls(ctx, c, calls); err != nil {
 		return nil, err
 	}
-	e, err := newEnqueue(ctx, calls, maxPayload, fromLocalHandler)
+	e, err := newEnqueue(ctx, ed, calls, maxPayload, fromLocalHandler)
 	if err == nil {
 		reviewReplay(ctx, calls, e)
 	}

@@ -11,8 +11,10 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chainid"
 	"github.com/escapement-go/scheduler/internal/detach"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/usage"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -244,7 +246,8 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call *Call, 
 	if !set.at.IsZero() {
 		o.step.At = set.at.UnixNano()
 	}
-	n = store.NewStep{Run: detach.Run(store.NewRun{Key: set.spec.Key, Meta: set.meta, ByName: set.byName(), ChosenAttempts: set.chosenAttempts()}), Step: o.step}
+	byName := set.inheritance(workerbridge.Follows(f.attempt, edition.RegisteredOptions))
+	n = store.NewStep{Run: detach.Run(store.NewRun{Key: set.spec.Key, Meta: set.meta, ByName: byName, ChosenAttempts: set.chosenAttempts()}), Step: o.step}
 	if n.Run.ByName != 0 && f.client.Codec() != nil {
 		n.Run.ByName |= store.OwnIdentity
 	}

@@ -64,7 +64,7 @@ var bulkActions = map[string]struct {
 				return "outcome unknown"
 			case r.Undone:
 				return "undone" // the scheduler would reject it, which would look like a new failure
-			case r.State == scheduler.Failed || r.State == scheduler.Expired || isRetrying(r) || isPausedOnFailure(r):
+			case internals.RetriedByDefault(r):
 				return ""
 			case (r.State == scheduler.Canceled || r.State == scheduler.Scheduled) && slices.Contains(filterStates, r.State.String()):
 				return "" // retried only when the filter names the state explicitly

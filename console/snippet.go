@@ -11,7 +11,7 @@ import (
 
 // goSnippet renders a bulk action as Go code for users to copy.
 func goSnippet(action string, states []string, f *runMatcher) string {
-	if len(states) == 0 && action == "retry" { // match bulkActions; RetryMany would also retry canceled runs
+	if len(states) == 0 && action == "retry" { // without the edition, RetryMany would select more
 		states = []string{"failed", "expired", "retrying"}
 	}
 	var constants []string

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"os"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -56,9 +57,15 @@ func Example_strictScheduleFiles() {
 func Example_calendarInCode() {
 	ctx := context.Background()
 	cleanUp := func(context.Context) error { return nil }
+	dir, err := os.MkdirTemp("", "calendars")
+	if err != nil {
+		log.Fatal(err)
+	}
 
 	holidays := scheduler.Days("2031-12-25", "2031-12-26")
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithDataDir(dir),
 		scheduler.WithCalendar("holidays", holidays),
 		scheduler.WithCron("clean-up", "0 3 * * *", cleanUp, scheduler.Except(scheduler.NamedCalendar("holidays"))),
 	)
@@ -68,9 +75,7 @@ func Example_calendarInCode() {
 	if err := s.Start(ctx); err != nil {
 		log.Fatal(err)
 	}
-	if err := s.SetCalendar(ctx, "holidays", holidays); err != nil {
-		log.Fatal(err)
-	}
+	defer os.RemoveAll(dir)
 	defer s.Shutdown(ctx)
 
 	fmt.Println(s.Calendars(ctx))

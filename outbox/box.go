@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
@@ -116,7 +117,7 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 	if b.err != nil || len(calls) == 0 {
 		return nil, b.err
 	}
-	e, err := root.Calls(ctx, nil, calls, maxPayload, true)
+	e, err := root.Calls(ctx, nil, edition.None, calls, maxPayload, true)
 	if err != nil {
 		return nil, fmt.Errorf("outbox: %w", err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/load"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/replica"
@@ -116,8 +117,8 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	// Calls encodes calls as an enqueue command. In a handler they inherit the
 	// run's tenant. Set own if they go to the scheduler that runs the handler,
 	// where they must not reuse that run's ID. client is the scheduler.Client that
-	// sends them, or nil.
-	Calls func(ctx context.Context, client any, calls []Call, maxPayload int, own bool) (*store.Enqueue, error)
+	// sends them, or nil, and e is the sender's edition.
+	Calls func(ctx context.Context, client any, e edition.Edition, calls []Call, maxPayload int, own bool) (*store.Enqueue, error)
 	Call  func(*store.Spec, *store.NewRun) Call
 
 	// StepResult returns the JSON of a value that a handler records like an inline step.
@@ -141,6 +142,9 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 
 	Query func(Scheduler, *Filter) *store.Query
 	Run   func(Scheduler, *store.Run) Run
+
+	// RetriedByDefault reports whether a bulk retry that names no state selects a run.
+	RetriedByDefault func(*Run) bool
 
 	// Stats returns a scheduler.Stats that lists only the given tenants, and those of the
 	// given queues that exist. The caller waits until the state is readable.

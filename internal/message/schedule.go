@@ -88,7 +88,7 @@ const (
 // Changes of a schedule or calendar that have not taken effect.
 const (
 	ScheduleHasOlderRun = "schedule %q is blocked by run %v, which still has an earlier task, input or options: cancel the run, or correct its options with escapement runs change"
-	LintPauseIgnored    = "the schedule is declared as paused but is active, because that applies only to a new schedule: pause it with escapement schedules pause"
-	LintResumeIgnored   = "the schedule is no longer declared as paused, but stays paused: resume it with escapement schedules resume"
-	LintCalendarIgnored = "the change of calendar %q is ignored, because WithCalendar does not modify an existing calendar: call SetCalendar after Start"
+	LintPauseIgnored    = "the schedule is declared as paused but is active, because that applies only to a new schedule: pause it with escapement schedules pause, or adopt edition 2027"
+	LintResumeIgnored   = "the schedule is no longer declared as paused, but stays paused: resume it with escapement schedules resume, or adopt edition 2027"
+	LintCalendarIgnored = "the change of calendar %q is ignored, because WithCalendar does not modify an existing calendar: adopt edition 2027, or call SetCalendar after Start"
 )

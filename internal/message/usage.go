@@ -32,7 +32,7 @@ const (
 
 // Warnings about calls that had an effect which the application probably did not intend.
 const (
-	UsageDelaySkipped    = "RetryMany without States started a delayed run of task %q early: set States or Retrying, and list Scheduled only to start delayed runs"
+	UsageDelaySkipped    = "RetryMany without States started a delayed run of task %q early: adopt edition 2027, or set States or Retrying; list Scheduled only to start delayed runs"
 	UsageOnlySteps       = "a bulk retry retried nothing, because the failed runs of task %q that it matched are steps: retry their workflows, or run a step again if its workflow cannot be retried"
 	UsageExpiresEarly    = "a run of task %q expires before it is due, because ExpireAfter (expire_after) counts from the enqueue: add the delay to it"
 	UsageEnqueueReplayed = "a replay of workflow %q enqueues task %q again: enqueue it inside a Step"

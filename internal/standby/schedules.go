@@ -54,8 +54,9 @@ func (f *Forwarder) originOf(d *reconcile.ScheduleDefinition) *runspec.Origin {
 	return new(d.Origin.WithHandler(runspec.RunTemplate{Spec: d.Schedule.Spec, Meta: d.Schedule.Meta}, defaults))
 }
 
-// awaitDeclaration waits for the takeover if that will create the schedule or, for a call
-// that redefines it, change or prune it. Otherwise the call would fail or be undone.
+// awaitDeclaration waits for the takeover if that will create the schedule. A call that
+// redefines it also waits if the takeover may change or prune it, and any other call if
+// the takeover will pause or resume it. Otherwise the call would fail or be undone.
 func (f *Forwarder) awaitDeclaration(ctx context.Context, id string, redefines bool) error {
 	d := f.schedules[id]
 	if d == nil && !redefines {
@@ -68,7 +69,8 @@ func (f *Forwarder) awaitDeclaration(ctx context.Context, id string, redefines b
 
 	creates := len(page) == 0 && d != nil
 	overwrites := len(page) > 0 && redefines && f.reconciler.MayChange(d, page[0].Record)
-	if creates || overwrites {
+	pauses := len(page) > 0 && !redefines && f.reconciler.Declared().ChangesPause(page[0].Record, &d.Schedule)
+	if creates || overwrites || pauses {
 		return f.node.AwaitTakeover(ctx)
 	}
 	return nil

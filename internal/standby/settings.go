@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/escapement-go/scheduler/store"
 )
@@ -80,7 +81,12 @@ func (f *Forwarder) Call(ctx context.Context, c store.Command) error {
 		}
 		return f.remove(ctx, request{Put: &command{c}})
 	}
-	return f.write(ctx, request{Put: &command{c}})
+
+	err := f.write(ctx, request{Put: &command{c}})
+	if err == nil && c.Calendar != nil {
+		f.reconciler.NoteCalendarSet(strings.Clone(c.Calendar.Calendar.Name))
+	}
+	return err
 }
 
 func (f *Forwarder) declaresOrUses(calendar string) bool {

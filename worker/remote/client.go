@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/internal/workflow"
@@ -43,6 +44,7 @@ type Client struct {
 	codec       scheduler.Codec   // nil: none
 	recordCodec worker.Codec      // codec, adapted to stored records
 	usage       *usage.Reporter   // of its worker, or nil
+	edition     edition.Edition
 }
 
 var _ scheduler.Client = (*Client)(nil)

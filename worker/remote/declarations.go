@@ -46,7 +46,7 @@ func encodeDeclarations(d *reconcile.WorkerDeclarations) (*pb.DeclareRequest, er
 	if d == nil {
 		return nil, nil
 	}
-	req := &pb.DeclareRequest{Prune: d.Prune, Zone: d.Zone, Queues: make(map[string]string)}
+	req := &pb.DeclareRequest{Prune: d.Prune, Zone: d.Zone, ApplyChanges: d.AppliesChanges, Queues: make(map[string]string)}
 	for _, f := range d.Files {
 		req.Files = append(req.Files, &pb.ScheduleFile{Name: f.Name, Data: f.Data})
 	}
@@ -184,7 +184,7 @@ func (s declarationsServer) declare(ctx context.Context, ses *store.Session, q *
 
 // readDeclarations decodes a request, and validates what a Go worker would have.
 func readDeclarations(q *pb.DeclareRequest) (*reconcile.WorkerDeclarations, error) {
-	d := &reconcile.WorkerDeclarations{Prune: q.Prune, Zone: q.Zone, Queues: make(map[string]store.Queue)}
+	d := &reconcile.WorkerDeclarations{Prune: q.Prune, Zone: q.Zone, AppliesChanges: q.ApplyChanges, Queues: make(map[string]store.Queue)}
 	for _, f := range q.Files {
 		d.Files = append(d.Files, reconcile.WorkerFile{Name: f.Name, Data: f.Data})
 	}

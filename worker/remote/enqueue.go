@@ -63,7 +63,7 @@ func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplic
 	if err := workflow.Sync(ctx); err != nil {
 		return nil, callError(err, "enqueue %q", calls[0].Task())
 	}
-	e, err := root.Calls(ctx, c, calls, maxPayload, c.ownsHandler(ctx))
+	e, err := root.Calls(ctx, c, c.edition, calls, maxPayload, c.ownsHandler(ctx))
 	if err != nil {
 		return nil, err
 	}

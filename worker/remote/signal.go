@@ -62,7 +62,7 @@ func (c *Client) signalRequest(ctx context.Context, req *scheduler.SignalRequest
 		return q, workflow.Sync(ctx)
 	}
 
-	e, err := root.Calls(ctx, c, []scheduler.Call{*req.Start}, maxPayload, false)
+	e, err := root.Calls(ctx, c, c.edition, []scheduler.Call{*req.Start}, maxPayload, false)
 	if err == nil {
 		err = node.EncodeInputs(ctx, c.recordCodec, e, maxPayload)
 	}

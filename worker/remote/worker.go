@@ -92,7 +92,7 @@ func newWorkerProcess(cfg Config, opts []scheduler.Option) (*workerProcess, erro
 	}
 
 	client := newClient(cfg, nodes)
-	set.Codec, client.usage = client.recordCodec, set.Usage
+	set.Codec, client.usage, client.edition = client.recordCodec, set.Usage, set.Edition
 	set.Usage.Start(tel.Logger())
 	if set.CrashReports {
 		set.Recorder = postmortem.New(cfg.Dir, tel.Logger())

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -225,8 +226,10 @@ func (b *defaultsApplier) complete(ctx context.Context, q specRequest) (c comple
 		return c, fmt.Errorf("defaults of task %q: %w", d.Task, err)
 	}
 	spec.Key = own.Key // runs with different keys share a spec
-	c.index, c.defaults = uint32(len(b.specs)), d
-	b.specs = append(b.specs, spec.Encode())
+	c.index, c.defaults = q.index, d
+	if completed := spec.Encode(); !bytes.Equal(completed, raw) { // a caller often shares the task's definition
+		c.index, b.specs = uint32(len(b.specs)), append(b.specs, completed)
+	}
 	return c, nil
 }
 

@@ -18,8 +18,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A declaration never modifies an existing calendar. If the two differ, either the calendar was
-// set at run time on purpose, or a change of the declaration is being ignored. One replicated
+// If a calendar differs from its declaration, either it was set at run time on purpose, or the
+// declaration has changed, which is ignored without [Config].AppliesChanges. One replicated
 // record per calendar tells which of them changed last.
 const calendarSpace = "scheduler.calendars"
 
@@ -36,7 +36,8 @@ type calendarRecord struct {
 	IgnoredAt uint64 `json:"ignored_at,omitempty"`
 }
 
-// declareCalendars creates the declared calendars that do not exist yet.
+// declareCalendars creates the declared calendars that do not exist yet, and applies or reports
+// the changes of the others.
 func (r *Reconciler) declareCalendars(ctx context.Context) error {
 	if len(r.cfg.Calendars) == 0 {
 		return nil
@@ -46,14 +47,7 @@ func (r *Reconciler) declareCalendars(ctx context.Context) error {
 	}
 
 	for name, except := range r.cfg.Calendars {
-		var exists bool
-		r.node.Replica.View(func(st *store.State) { exists = st.Calendar(name) != nil })
-		if exists {
-			continue
-		}
-
-		put := &store.PutCalendar{Calendar: store.Calendar{Name: name, Except: except}}
-		if err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: put}); err != nil {
+		if err := r.declareCalendar(ctx, name, except); err != nil {
 			return fmt.Errorf("calendar %q: %w", name, err)
 		}
 	}
@@ -61,12 +55,40 @@ func (r *Reconciler) declareCalendars(ctx context.Context) error {
 	return nil
 }
 
+func (r *Reconciler) declareCalendar(ctx context.Context, name string, except []store.Exclusion) error {
+	stored := r.storedCalendar(name)
+	if stored == nil || r.changesCalendar(stored, except) {
+		edited := stored != nil && r.isEditedCalendar(stored)
+		put := &store.PutCalendar{Calendar: store.Calendar{Name: name, Except: except}}
+		if err := r.node.Replica.Call(ctx, store.Command{Kind: store.KindPutCalendar, Calendar: put}); err != nil {
+			return err
+		}
+		if edited {
+			r.log.Warn("changed declaration replaced an edit of the calendar; to keep the edit, add it to the declaration", keyCalendar, name)
+		}
+	}
+	r.recordCalendarRelease(ctx, name, except)
+	return nil
+}
+
+func (r *Reconciler) storedCalendar(name string) (c *store.Calendar) {
+	r.node.Replica.View(func(st *store.State) { c = st.Calendar(name) })
+	return c
+}
+
 // trackCalendars records the declared calendars, and logs those whose changes are ignored.
 func (r *Reconciler) trackCalendars(ctx context.Context) {
 	declared, anyIgnored := r.cfg.Calendars, false
 	for name, except := range declared {
+		if r.cfg.AppliesChanges && r.isOlderCalendarRelease(name) {
+			r.warnOfOlderCalendar(name, except)
+			continue
+		}
 		err := r.node.Replica.UpdateRecord(ctx, calendarSpace, name, func([]byte) ([]byte, error) {
 			record := r.reviewCalendar(name, except)
+			if r.cfg.AppliesChanges {
+				record.IgnoredAt = 0 // a difference that remains is an edit
+			}
 			anyIgnored = anyIgnored || record.IgnoredAt != 0
 			return json.Marshal(record)
 		})
@@ -81,15 +103,14 @@ func (r *Reconciler) trackCalendars(ctx context.Context) {
 	r.node.Go(func(ctx context.Context) {
 		clock.Sleep(ctx, calendarGrace) // a program that stops earlier is warned then
 		for _, name := range r.ignoredCalendars(declared) {
-			r.log.Warn("change of a declared calendar is ignored because the calendar exists; to apply it, call SetCalendar after Start", keyCalendar, name)
+			r.log.Warn("change of a declared calendar is ignored because the calendar exists; to apply it, adopt edition 2027 or call SetCalendar after Start", keyCalendar, name)
 		}
 	})
 }
 
 // reviewCalendar returns the record that a calendar has once it is declared with the given times.
 func (r *Reconciler) reviewCalendar(name string, except []store.Exclusion) calendarRecord {
-	var stored *store.Calendar
-	r.node.Replica.View(func(st *store.State) { stored = st.Calendar(name) })
+	stored := r.storedCalendar(name)
 	record := calendarRecord{Digest: calendarDigest(except)}
 	if stored == nil || calendarDigest(stored.Except) == record.Digest {
 		return record

@@ -141,6 +141,10 @@ type Config struct {
 	StrictFiles bool // fail Start if the files or sources are rejected
 	Calendars   map[string][]store.Exclusion
 
+	// AppliesChanges is the rule edition.DeclaredChanges of the declaring process: a changed
+	// declaration replaces a calendar, and pauses or resumes a schedule.
+	AppliesChanges bool
+
 	// Authoritative makes File the definition of the cluster's jobs, as a crontab is:
 	// removing a schedule deletes it, editing its paused field pauses or resumes it, it may
 	// precede its task, and an outdated version of it is not applied. It must not be

@@ -30,7 +30,7 @@ func (r *Reconciler) putKeepingEdits(ctx context.Context, d *ScheduleDefinition)
 		}
 		if format.DeclarationRecords.Open(r.node.Replica) {
 			put.Declaration = r.cfg.describe(d, &d.Schedule)
-			put.Declaration.PauseIgnored = pauseIgnored(stored, d.declaresPause)
+			put.Declaration.PauseIgnored = pauseIgnored(stored, d.declaresPause) || r.cfg.ChangesPause(stored, d.withDeclaredPause())
 		}
 
 		err = r.Put(ctx, &put)

@@ -34,7 +34,7 @@ type Plan struct {
 	redefined map[string]bool    // by ID: the declaration differs from the stored one
 	work      *workLinter
 
-	calendars     map[string][]store.Exclusion // as declared
+	calendars     map[string][]store.Exclusion // as declared, if their changes are ignored
 	ignoredPauses map[string]bool              // by ID of a proposed declaration; see [pauseIgnored]
 }
 
@@ -59,7 +59,10 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 	}
 	p, elapsed := &Plan{Wall: now, changes: make(map[string]*forecast.Schedule)}, now
 	p.files, p.redefined = files, make(map[string]bool)
-	p.calendars, p.ignoredPauses = proposed.Calendars, make(map[string]bool)
+	p.ignoredPauses = make(map[string]bool)
+	if !proposed.AppliesChanges {
+		p.calendars = proposed.Calendars
+	}
 	if started {
 		p.stored = r
 		p.Wall, elapsed = r.node.Replica.Now()
@@ -76,7 +79,7 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 
 	for _, next := range r.checkDefinitions(ctx, proposed, defs, started) {
 		if next.def.Only == 0 { // otherwise it is an edit
-			p.ignoredPauses[next.sc.ID] = !proposed.Authoritative && pauseIgnored(next.old, next.sc.Paused)
+			p.ignoredPauses[next.sc.ID] = !proposed.Authoritative && !proposed.AppliesChanges && pauseIgnored(next.old, next.sc.Paused)
 		}
 		if !p.accept(&next) {
 			continue

@@ -50,6 +50,8 @@ type Reconciler struct {
 	reload  atomic.Bool                       // see Reload
 	deleted sync.Map                          // of pruned *store.Schedule by ID; see cancelStranded
 
+	calendarsSet sync.Map // of names; see NoteCalendarSet
+
 	follower defaultsFollower
 	pruned   atomic.Pointer[prunedRecord] // a cache
 	crons    cronChecks
@@ -142,6 +144,11 @@ func isRetryable(err error) bool {
 // declareAll stores the declared schedules. It returns those that failed with a
 // retryable error, and records their errors in status.
 func (r *Reconciler) declareAll(ctx context.Context, defs []*ScheduleDefinition, status *atomic.Pointer[error]) (deferred []*ScheduleDefinition, err error) {
+	if r.cfg.AppliesChanges && len(defs) > 0 && !r.node.Replica.SingleNode() {
+		if err := r.node.Replica.AwaitAllWrites(ctx); err != nil { // a stale declaration would look changed
+			return nil, err
+		}
+	}
 	withheld, err := r.findWithheld(ctx, defs)
 	if err != nil {
 		return nil, err
@@ -222,8 +229,7 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 		r.log.Warn("schedule was edited after it was declared; keeping the edit instead of the declared definition",
 			keyScheduleID, d.Schedule.ID, keyVersion, current.Version)
 	}
-	r.warnOfIgnoredPause(stored, &d.Schedule)
-	return nil
+	return r.settlePause(ctx, stored, d)
 }
 
 // recordDeferred records the outcome of applying the schedules defined in code or

@@ -31,6 +31,9 @@ func (r *Reconciler) startsPaused(sc *store.Schedule) bool {
 	if !old.Restorable(elapsed) || old.App != sc.App {
 		return sc.Paused || recorded.Paused
 	}
+	if old.Declaration != nil && r.cfg.ChangesPause(old, sc) {
+		return sc.Paused
+	}
 	resumed := old.Pause.To != 0
 	return old.Paused || sc.Paused && !resumed
 }

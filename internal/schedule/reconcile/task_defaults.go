@@ -201,6 +201,9 @@ func (r *Reconciler) refresh(ctx context.Context, s *followedSchedule) {
 	put.Declared, put.declaresPause = declarationSum(stored, &put.Schedule, d.Canary), d.Schedule.Paused
 	if stored != nil && stored.Declared == s.sum && put.Declared != s.sum {
 		put.Only = stored.Version
+		if r.cfg.AppliesChanges && stored.Declaration != nil { // another process may have changed Paused since
+			put.declaresPause = stored.Declaration.Paused
+		}
 		switch err := r.putDeclared(ctx, &put); {
 		case errors.Is(err, store.ErrInvalid):
 			r.log.Warn("schedule conflicts with the new defaults of its task; keeping its options", keyScheduleID, id, keyError, err)

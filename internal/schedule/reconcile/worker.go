@@ -22,6 +22,8 @@ type WorkerDeclarations struct {
 	Schedules []*ScheduleDefinition
 	Files     []WorkerFile
 	Queues    map[string]store.Queue
+
+	AppliesChanges bool // see [Config]
 }
 
 // A WorkerFile is a schedule file that a worker has read.
@@ -42,7 +44,7 @@ func (c *Config) ForWorker() (*WorkerDeclarations, error) {
 		return nil, errWorkerWithoutApp
 	}
 
-	w := &WorkerDeclarations{Prune: c.Prune, Zone: c.Zone, Queues: c.Queues}
+	w := &WorkerDeclarations{Prune: c.Prune, Zone: c.Zone, Queues: c.Queues, AppliesChanges: c.AppliesChanges}
 	for _, d := range c.Schedules {
 		if id := d.Schedule.ID; c.localTask(d.Schedule.Spec.Task) != nil { // the node has the defaults of other tasks
 			var err error
@@ -88,7 +90,7 @@ func (r *Reconciler) NewWorkerRequest(ctx context.Context, ses *store.Session, w
 
 	cfg := &Config{
 		App: ses.App, Generation: ses.Gen, Prune: w.Prune, Zone: w.Zone, MaxPayload: r.cfg.MaxPayload, Queues: w.Queues,
-		HasTask: func(string) bool { return false }, ofWorker: true,
+		HasTask: func(string) bool { return false }, ofWorker: true, AppliesChanges: w.AppliesChanges,
 	}
 	cfg.workerDefaults = func(task string) runspec.RunTemplate {
 		for _, v := range r.taskVersions(task).All { // during a deploy, another one may be in force

@@ -168,7 +168,8 @@ class DeclareRequest(_Message):
     prune: _b.bool
     zone: _b.str
     cluster: _b.str
-    def __init__(self, *, session: _b.int = ..., files: _abc.Iterable[ScheduleFile] = ..., schedules: _abc.Iterable[ScheduleRecord] = ..., queues: _abc.Mapping[_b.str, _b.str] = ..., prune: _b.bool = ..., zone: _b.str = ..., cluster: _b.str = ...) -> None: ...
+    apply_changes: _b.bool
+    def __init__(self, *, session: _b.int = ..., files: _abc.Iterable[ScheduleFile] = ..., schedules: _abc.Iterable[ScheduleRecord] = ..., queues: _abc.Mapping[_b.str, _b.str] = ..., prune: _b.bool = ..., zone: _b.str = ..., cluster: _b.str = ..., apply_changes: _b.bool = ...) -> None: ...
 
 class ScheduleFile(_Message):
     name: _b.str

@@ -1776,6 +1776,7 @@ type DeclareRequest struct {
 	Prune         bool                   `protobuf:"varint,5,opt,name=prune,proto3" json:"prune,omitempty"`                                                                            // delete what the application declared before and no longer does
 	Zone          string                 `protobuf:"bytes,6,opt,name=zone,proto3" json:"zone,omitempty"`                                                                               // IANA time zone of the cron expressions in files that set none; empty: UTC
 	Cluster       string                 `protobuf:"bytes,7,opt,name=cluster,proto3" json:"cluster,omitempty"`                                                                         // as in Attach
+	ApplyChanges  bool                   `protobuf:"varint,8,opt,name=apply_changes,json=applyChanges,proto3" json:"apply_changes,omitempty"`                                          // pause or resume a schedule whose declared paused field has changed; since 0.11.0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1857,6 +1858,13 @@ func (x *DeclareRequest) GetCluster() string {
 		return x.Cluster
 	}
 	return ""
+}
+
+func (x *DeclareRequest) GetApplyChanges() bool {
+	if x != nil {
+		return x.ApplyChanges
+	}
+	return false
 }
 
 // ScheduleFile is a schedule file in YAML or JSON. It cannot refer to other files, and its
@@ -6786,7 +6794,7 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\rDefaultsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x15\n" +
-	"\x13SetDefaultsResponse\"\xdc\x02\n" +
+	"\x13SetDefaultsResponse\"\x81\x03\n" +
 	"\x0eDeclareRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x121\n" +
 	"\x05files\x18\x02 \x03(\v2\x1b.escapement.v1.ScheduleFileR\x05files\x12;\n" +
@@ -6794,7 +6802,8 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x06queues\x18\x04 \x03(\v2).escapement.v1.DeclareRequest.QueuesEntryR\x06queues\x12\x14\n" +
 	"\x05prune\x18\x05 \x01(\bR\x05prune\x12\x12\n" +
 	"\x04zone\x18\x06 \x01(\tR\x04zone\x12\x18\n" +
-	"\acluster\x18\a \x01(\tR\acluster\x1a9\n" +
+	"\acluster\x18\a \x01(\tR\acluster\x12#\n" +
+	"\rapply_changes\x18\b \x01(\bR\fapplyChanges\x1a9\n" +
 	"\vQueuesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"6\n" +

@@ -1,5 +1,6 @@
-// Package effects_test checks the warnings of internal/usage. The root package imports that
-// one, so tests there would add gRPC to the go.sum of every application.
+// Package effects_test checks the warnings of internal/usage, and the rules of the edition that
+// correct such calls. The root package imports internal/usage, so tests there would add gRPC to
+// the go.sum of every application.
 package effects_test
 
 import (

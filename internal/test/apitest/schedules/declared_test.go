@@ -379,7 +379,7 @@ func TestPaused_WarnsForExistingSchedule(t *testing.T) {
 					}
 				}))))
 		}
-		const reported = ": schedule is declared as paused but is active; pause it in the console or with escapement schedules pause (in Go, PauseSchedule)"
+		const reported = ": schedule is declared as paused but is active; pause it in the console or with escapement schedules pause (in Go, PauseSchedule), or adopt edition 2027"
 		s := boot()
 		writeFile(t, path, strings.Replace(dailyA, "input: x", "input: x, paused: true", 1))
 		time.Sleep(5 * time.Second)
