@@ -189,7 +189,7 @@ var mutants = []struct {
 		s.disable(err)`},
 	}},
 	{"replaced run is not canceled", singleNode, []patch{
-		{"store/apply_start.go", `s.finalizer.cancel(r, reason)`, `_ = r`},
+		{"store/apply_start.go", `s.finalizer.cancel(r, replacedByLaterRun)`, `_ = r`},
 	}},
 	{"overlap queue is off by one", singleNode, []patch{
 		{"store/apply_overlap.go", `sc.queuedStarts() < int(sc.QueueMax)`, `sc.queuedStarts() <= int(sc.QueueMax)`},
