@@ -186,6 +186,9 @@ var features = append([]versionGatedFeature{
 	{"recording a repeated step", format.RepeatedSteps.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Repeated != ""
 	}},
+	{"recording whether a value or timer is nested", format.StepNesting.Level(), addsStep(func(s *Step) bool {
+		return s.Rerun&(RerunTopLevel|RerunNested) != 0
+	})},
 	{"recording the steps before a lost order", format.UnorderedSteps.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.UnorderedSteps != 0
 	}},

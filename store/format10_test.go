@@ -47,3 +47,13 @@ func TestFormat10_KeepsLevel9CommandsAtLevel9(t *testing.T) {
 		}
 	}
 }
+
+func TestFormat10_NestingOfValuesRequiresLevel10(t *testing.T) {
+	for _, flag := range []store.RerunFlags{store.RerunTopLevel, store.RerunNested} {
+		add := &store.AddSteps{Steps: []store.NewStep{{Step: store.Step{Kind: store.StepValue, Rerun: flag}}}}
+		c := store.Command{Kind: store.KindAddSteps, Steps: add}
+		if level, _ := c.RequiredLevel(); level != store.Level10 {
+			t.Errorf("flag %d requires level %d, want 10", flag, level)
+		}
+	}
+}

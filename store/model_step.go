@@ -45,7 +45,7 @@ type Step struct {
 	node *stepGraphNode // nil unless the step is live
 }
 
-// RerunFlags holds the options of a step that affect a retry of its workflow.
+// RerunFlags holds the options and facts of a step that affect a retry or replay of its workflow.
 type RerunFlags uint8
 
 // The flags of a step.
@@ -54,6 +54,12 @@ const (
 	RerunKeepDependents                        // repeating the step does not repeat its dependents
 	RerunWithNeeds                             // the step starts over if a dependency was cleaned up
 	RerunRestarts                              // it has the key of First but not its progress, which a site may hold; level 5
+
+	// The following flags extend [Step].Nested to values and timers. A step with neither
+	// may be of either kind. They require level 10.
+
+	RerunTopLevel // declared outside of inline steps
+	RerunNested   // declared inside an inline step
 )
 
 // An Adoption records that a compensation step ([StepUndo]) now belongs to an

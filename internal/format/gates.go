@@ -471,6 +471,10 @@ const ScheduleRunOwnership Gate = 9
 // stores whether a program chose that limit. Before, a chosen 25 looked like the default.
 const LiftedAttempts Gate = 10
 
+// StepNesting records whether an inline step, marker or timer was declared inside an inline step.
+// Before, the records of an unfinished inline step looked like steps that a replay had skipped.
+const StepNesting Gate = 10
+
 // TaskHistory records a task's first defaults and its last handler. Before, a task that a
 // release had dropped looked like one whose workers were scaled to zero.
 const TaskHistory Gate = 7

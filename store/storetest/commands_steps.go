@@ -101,6 +101,9 @@ func (g *Generator) newStep(run store.RunID, known []store.RunID) store.NewStep 
 // continueExecution gives n what a step keeps when its workflow is retried.
 func (g *Generator) continueExecution(n *store.NewStep) {
 	n.Step.Rerun = store.RerunRecorded
+	if g.Level >= format.StepNesting.Level() && n.Step.Kind == store.StepValue {
+		n.Step.Rerun |= store.RerunTopLevel
+	}
 	n.Step.More = &store.StepMore{AfterFailures: []uint32{1}, Due: g.rng.Int64N(int64(time.Hour)), EndBy: g.rng.Int64N(int64(time.Hour))}
 	switch n.Step.Kind {
 	case store.StepTask:
