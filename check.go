@@ -131,7 +131,7 @@ func checkSource(ctx context.Context, cfg *schedulerConfig, source string) (resu
 	cfg.Dir = dir
 
 	tally := breakage.Tally{Examined: breakage.Counts{}, Skipped: breakage.Counts{}}
-	tally.Accept(cfg.accepted...)
+	tally.Accept(cfg.AcceptedFindings...)
 	if err := checkCopy(ctx, cfg, source, dir, &tally); err != nil {
 		return result, nodeerr.WithRemedy(nodeerr.StorageError(err), source)
 	}
@@ -153,13 +153,16 @@ func checkSource(ctx context.Context, cfg *schedulerConfig, source string) (resu
 
 // WithAcceptedFindings makes [Check] report the findings with the given names as a [Note], so
 // that an intended change passes. A final "*" matches any rest of a name. A name that matches
-// no finding causes a warning. Repeated options add up, and only a check reads them.
+// no finding causes a warning. Repeated options add up.
+//
+// Under [WithEdition], a node or remote worker also executes an accepted new step, such as
+// "new-step:order:take payment", where its workflow would wait because it seems to repeat work.
 func WithAcceptedFindings(names ...string) Option {
 	if slices.Contains(names, "") {
 		return errorOption(fmt.Errorf("the name of an accepted finding must not be empty: %w", ErrInvalid))
 	}
 	names = slices.Clone(names)
-	return optionFunc(func(c *schedulerConfig) { c.accepted = slices.Concat(c.accepted, names) })
+	return optionFunc(func(c *schedulerConfig) { c.AcceptedFindings = slices.Concat(c.AcceptedFindings, names) })
 }
 
 // WithWorkflowCheck makes [Check] also replay unfinished workflows, one for each distinct

@@ -60,8 +60,7 @@ type schedulerConfig struct {
 
 	router Router
 
-	checkWorkflows bool     // see WithWorkflowCheck
-	accepted       []string // see WithAcceptedFindings
+	checkWorkflows bool // see WithWorkflowCheck
 }
 
 const (

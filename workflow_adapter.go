@@ -30,6 +30,7 @@ type remoteWorkflowClient interface {
 	Client
 	StepLog(x *worker.Execution) workflow.StepLog
 	MaxPayload() int
+	AcceptedFindings() []string
 	ForBatchMember(x *worker.Execution) Client
 	BatchMember() *worker.Execution
 }
@@ -111,6 +112,13 @@ func (*workflowAttempt) ValueSpec() *store.Spec { return &inlineSettings.spec }
 func (f *workflowAttempt) MaxPayload() int      { return f.maxPayload }
 
 func (f *workflowAttempt) Usage() *usage.Reporter { return reporterOf(f.attempt.Context(), f.client) }
+
+func (f *workflowAttempt) AcceptedFindings() []string {
+	if s, ok := f.client.(*Scheduler); ok {
+		return componentsOf(s).cfg.AcceptedFindings
+	}
+	return f.client.(remoteWorkflowClient).AcceptedFindings()
+}
 
 func (*workflowAttempt) FailureWithCause(step *store.Run, cause error) error {
 	return &RunError{Run: RunID(step.ID), Err: cause}

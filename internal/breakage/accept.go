@@ -16,8 +16,22 @@ func FieldsName(code, subject string, fields []string) string {
 	return Name(code, subject, strings.Join(fields, "+"))
 }
 
-// Accept downgrades the named problems to notes, which do not fail the check. A name that ends
-// in "*" is a prefix. Call it before [Tally.Add].
+// NewStep returns the name of the problem that a workflow of a task would run a new step before
+// or in place of a recorded one.
+func NewStep(task, step string) string { return Name("new-step", task, step) }
+
+// ReplayError returns the name of the problem that a workflow of a task fails before it has
+// reached its last recorded step.
+func ReplayError(task string) string { return Name("replay-error", task) }
+
+// Matches reports whether an accepted name covers that of a problem. One that ends in "*" is a prefix.
+func Matches(accepted, name string) bool {
+	prefix, open := strings.CutSuffix(accepted, "*")
+	return name == accepted || open && strings.HasPrefix(name, prefix)
+}
+
+// Accept downgrades the problems that the names match to notes, which do not fail the check.
+// Call it before [Tally.Add].
 func (t *Tally) Accept(names ...string) {
 	t.accepted = make(map[string]bool)
 	for _, name := range names {
@@ -28,7 +42,7 @@ func (t *Tally) Accept(names ...string) {
 // useAcceptances reports whether a name is accepted, and marks the acceptances that match it.
 func (t *Tally) useAcceptances(name string) (accepted bool) {
 	for pattern := range t.accepted {
-		if prefix, open := strings.CutSuffix(pattern, "*"); name == pattern || open && strings.HasPrefix(name, prefix) {
+		if Matches(pattern, name) {
 			t.accepted[pattern], accepted = true, true
 		}
 	}

@@ -59,6 +59,9 @@ type Config struct {
 	// Edition selects the defaults of this process.
 	Edition edition.Edition
 
+	// AcceptedFindings holds the names from scheduler.WithAcceptedFindings.
+	AcceptedFindings []string
+
 	Registry
 
 	// Feed, if set, replaces the handlers of Registry while the process runs. Redeclare is

@@ -98,6 +98,7 @@ func (s *branchSet) advance() {
 // depend on them.
 func (s *branchSet) startWorkLocked(ctx context.Context) error {
 	t := s.tracker
+	t.work.admitQueued(s.live > 0 && s.outcomes.replaying())
 	t.publishBeforeBlockingLocked()
 	if err := cmp.Or(t.interruption, t.flushLocked(ctx)); err != nil {
 		return err

@@ -45,7 +45,9 @@ func (s *branchSet) inline(ctx context.Context, name string, fn InlineStepFunc) 
 		c.step.Run.ID = found.id
 		t.outcomes.markProgress()
 		t.outcomes.listReceived(&c.step.Step)
-		t.probeStepLocked(found, &c.step.Step, "", sequential)
+		if record == nil {
+			t.noteStepLocked(logCtx, found, &c.step.Step, "", nil)
+		}
 		t.noteInlineLocked(record)
 		return nil
 	})

@@ -68,6 +68,7 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 	t.mu.Lock() // the handler may have left goroutines behind
 	defer t.mu.Unlock()
 
+	err = t.guardOutcomeLocked(ctx, err)
 	if t.isAbandoned() {
 		return t.finishAbandoned()
 	}

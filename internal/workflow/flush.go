@@ -31,6 +31,9 @@ func (t *StepTracker) flushLocked(ctx context.Context) error {
 	if t.writesBarredLocked() {
 		return errAbandoned
 	}
+	if err := t.guardWorkLocked(ctx); err != nil {
+		return err
+	}
 	if err := t.flushPublishedLocked(ctx); err != nil {
 		return err
 	}
@@ -154,6 +157,9 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 
 	if !format.StepRetryFacts.Open(&t.level) {
 		dropRetryFacts(add.Steps)
+	}
+	if !format.StepNesting.Open(&t.level) {
+		dropNesting(add.Steps)
 	}
 	if !upgraded {
 		for i := range add.Steps {

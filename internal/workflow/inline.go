@@ -55,7 +55,10 @@ func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 		if record, err = t.valueRecordLocked(logCtx, name, found, store.Failed); err != nil {
 			return err
 		}
-		t.probeStepLocked(found, &n.Step, "", sequential)
+		if record == nil {
+			setNesting(&n.Step, t.scopes.current(ctx))
+			t.noteStepLocked(logCtx, found, &n.Step, "", nil)
+		}
 		if record == nil && t.probe != nil {
 			unexecuted = true
 			return nil
@@ -157,6 +160,9 @@ func (t *StepTracker) prepareInlineLocked(ctx context.Context) error {
 	if t.interruption != nil {
 		return t.interruption
 	}
+	if err := t.guardWorkLocked(ctx); err != nil {
+		return err
+	}
 	if err := t.flushPublishedLocked(ctx); err != nil {
 		return err
 	}
@@ -177,6 +183,7 @@ func (t *StepTracker) prepareInlineLocked(ctx context.Context) error {
 
 func (t *StepTracker) addInlineLocked(scope *inlineStepScope, n store.NewStep) {
 	t.scopes.exit(scope)
+	setNesting(&n.Step, scope.parent)
 	if len(scope.positions) > 0 {
 		n.Step.More = n.Step.More.Clone()
 		n.Step.More.Positions = slices.Clone(scope.positions)
@@ -246,6 +253,9 @@ func (t *StepTracker) replayInlineLocked(ctx context.Context, scope *inlineStepS
 		return InlineStepResult{Replayed: true, Value: value}, err
 	}
 
+	if scope == nil {
+		t.work.inlineError = r.Step
+	}
 	rec, err := t.decodeFailure(ctx, r)
 	if err != nil {
 		return InlineStepResult{}, err

@@ -15,7 +15,8 @@ var maxUndecodedBytes = threshold.New(8<<20, 64)
 // An inputGuard keeps a replay from doing one task's work twice under different step names, as
 // a handler would that numbers its steps and gets its items in another order. The evidence is
 // that a recorded step is declared with another input, and a new step with the recorded one.
-// Inputs that merely change, or trade places among recorded steps, are accepted.
+// Inputs that merely change, or trade places among recorded steps, are accepted. A [workGuard]
+// covers the recorded steps that a replay does not declare at all.
 //
 // It compares inputs as they are before the codec, and stores and reports nothing of them.
 // Recorded inputs are decoded only once the handler adds a step of the task, or succeeds
@@ -110,22 +111,30 @@ func (t *StepTracker) guardLocked(task string) *inputGuard {
 		if t.guards == nil {
 			t.guards = make(map[string]*inputGuard)
 		}
-		key := comparisonKey{t.run.ID, t.history.generation, task}
+		key := t.comparisonKey(task)
 		g = &inputGuard{key: key, comparison: t.memory().comparisons.find(key)}
 		t.guards[task] = g
 	}
 	return g
 }
 
-// hashRecordedInputLocked returns false if the input of r cannot be read. That does not stop the
+// recordedInputLocked returns nil if the input of r cannot be read. That does not stop the
 // workflow, which has no other use for it: its key may have been retired since the step finished.
-func (t *StepTracker) hashRecordedInputLocked(ctx context.Context, r *store.Run) (_ inputHash, ok bool) {
+func (t *StepTracker) recordedInputLocked(ctx context.Context, r *store.Run) []byte {
 	plain, err := t.host.Input(ctx, r)
-	if err != nil && !t.reportedUnguarded {
+	if err == nil {
+		return plain
+	}
+	if !t.reportedUnguarded && t.probe == nil {
 		t.reportedUnguarded = true
 		t.attempt.PoolLogger().WarnContext(ctx, "cannot decode the input of a recorded step to check that the replay does not repeat it", keyStep, r.Step.Name)
 	}
-	return sha256.Sum256(plain), err == nil && len(plain) > 0
+	return nil
+}
+
+func (t *StepTracker) hashRecordedInputLocked(ctx context.Context, r *store.Run) (_ inputHash, ok bool) {
+	plain := t.recordedInputLocked(ctx, r)
+	return sha256.Sum256(plain), len(plain) > 0
 }
 
 func (t *StepTracker) hadInputLocked(ctx context.Context, r *store.Run, input inputHash) bool {

@@ -31,11 +31,11 @@ func (t *StepTracker) addRaceMarkerLocked(name string, result []byte, winner *st
 }
 
 func (t *StepTracker) newMarker(name string, result []byte) store.NewStep {
-	return store.NewStep{
-		Run:    store.NewRun{ID: t.history.id(name)},
-		Step:   store.Step{Name: name, Kind: store.StepValue, Marker: true},
-		Result: result,
+	step := store.Step{Name: name, Kind: store.StepValue, Marker: true}
+	if len(t.scopes.active) == 0 { // otherwise the caller may or may not be in one of them
+		setNesting(&step, nil)
 	}
+	return store.NewStep{Run: store.NewRun{ID: t.history.id(name)}, Step: step, Result: result}
 }
 
 // findMarkerLocked returns the named marker, or nil. A marker is an internal step that

@@ -5,13 +5,11 @@ import (
 	"errors"
 	"reflect"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/spawn"
-	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -27,6 +25,7 @@ type Probe struct {
 
 	run     *store.Run
 	records []*store.Run // by step number
+	latest  *store.Run   // the last of them that a replay declares, other than cleanup; may be nil
 	done    chan struct{}
 	end     func()
 	tracker atomic.Pointer[StepTracker]
@@ -36,17 +35,11 @@ type Probe struct {
 	unread    map[string]*store.Run      // by name: the records with a result that it may read
 	overlay   map[store.RunID]*store.Run
 	added     []addedStep
+	inputs    map[store.RunID]workFingerprint // of unreached; nil until a task step is added
 	reached   []string
 	read      ReadTypes
 	stalled   bool        // at the end, a goroutine was blocked other than in a wait
 	idle      *time.Timer // ends the replay of a handler with several goroutines
-}
-
-// An addedStep is one that the handler declared although the run has no record of it.
-type addedStep struct {
-	store.Step
-	task  string
-	after uint32 // the records up to this number precede it in the code
 }
 
 // goroutineGrace is the time that a Probe waits for the other goroutines of a handler to reach
@@ -67,6 +60,9 @@ func NewProbe(run *store.Run, records []*store.Run, log StepLog) *Probe {
 		p.overlay[r.ID] = r
 		if !isDeclared(r) {
 			continue
+		}
+		if r.Step.When == store.StepNow {
+			p.latest = r
 		}
 		if p.unreached[r.ID] = r; r.State == store.Succeeded {
 			p.unread[r.Step.Name] = r
@@ -128,62 +124,6 @@ func (p *Probe) Reached() []string {
 	return slices.Clone(p.reached)
 }
 
-// A Divergence is a new step that would run before, or in place of, a recorded one.
-type Divergence struct {
-	Added, Recorded string // step names
-	Doubt           string // how unchanged code could cause it, if it could
-}
-
-// Divergences returns one for each such step that the replay has shown. Call it after End.
-func (p *Probe) Divergences() (all []Divergence) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for i := range p.added {
-		if d := p.divergenceLocked(&p.added[i]); d.Added != "" {
-			all = append(all, d)
-		}
-	}
-	return all
-}
-
-func (p *Probe) divergenceLocked(a *addedStep) (doubtful Divergence) {
-	generation := retryplan.Generation(p.run)
-	for _, r := range p.records {
-		switch {
-		case !p.displacesLocked(a, r):
-		case p.stalled:
-			return Divergence{a.Name, r.Step.Name, "a goroutine that waits for a lock or a channel declares that"}
-		case r.ID == retryplan.StepID(p.run.ID, r.Step.Name, generation):
-			return Divergence{a.Name, r.Step.Name, ""}
-		case doubtful.Added == "": // it predates a retry
-			doubtful = Divergence{a.Name, r.Step.Name, "that was on an error path"}
-		}
-	}
-	return doubtful
-}
-
-// displacesLocked reports whether the new step a runs before the record r, or repeats it.
-func (p *Probe) displacesLocked(a *addedStep, r *store.Run) bool {
-	unreached := p.unreached[r.ID] != nil
-	switch {
-	case unreached && a.Kind == store.StepTask && r.Step.Kind == store.StepTask && a.When == r.Step.When && a.task == r.Spec.Task:
-		return true // renamed, wherever it is
-	case a.When != store.StepNow: // cleanup runs at the end in any case
-		return false
-	case p.run.Waits().Concurrent: // the numbers interleave its goroutines
-		return unreached && (r.Step.Kind == a.Kind || r.Step.Number > a.after)
-	}
-
-	// If the handler goes on to an unfinished step without waiting, the new one merely widens
-	// the current fan-out.
-	return isDeclared(r) && r.Step.Number > a.after && (unreached || r.State.Final())
-}
-
-// isDeclared reports whether a replay of unchanged code declares the recorded step r.
-func isDeclared(r *store.Run) bool {
-	return !r.Step.Marker && !r.Step.Nested && !strings.HasPrefix(r.Step.Name, "$")
-}
-
 func (p *Probe) noteReached(r *store.Run) {
 	if p == nil {
 		return
@@ -235,30 +175,13 @@ func (p *Probe) endIdle() {
 func (t *StepTracker) UseProbe(p *Probe) {
 	t.probe, t.history.probe = p, p
 	if p != nil {
+		t.work.enabled = false
 		p.tracker.Store(t)
 	}
 }
 
 // Probed reports whether the attempt is a dry run.
 func (t *StepTracker) Probed() bool { return t.probe != nil }
-
-// probeStepLocked notes a step that the handler declares, if it is new.
-func (t *StepTracker) probeStepLocked(found stepLookupResult, step *store.Step, task string, order stepNumberingMode) {
-	p := t.probe
-	if p == nil || found.record != nil || found.previous != nil || order == inserted {
-		return
-	}
-	after := t.history.position
-	if ahead := t.history.ahead; len(ahead) > 0 { // the last step was itself inserted
-		after = min(after, ahead[len(ahead)-1]-1)
-	}
-
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if !p.ended() {
-		p.added = append(p.added, addedStep{*step, task, after})
-	}
-}
 
 // endProbe blocks a goroutine of the handler until the replay ends, and then aborts the attempt.
 func (t *StepTracker) endProbe(ctx context.Context) error {

@@ -11,6 +11,7 @@ import "github.com/escapement-go/scheduler/store"
 type replayProgress struct {
 	replayed []bool   // by step number
 	position uint32   // highest number of a replayed sequential step
+	inOrder  uint32   // like position, but of the steps without a Precedes value
 	last     uint32   // highest number that has not been replayed
 	ahead    []uint32 // Precedes values of replayed steps, until they are reached
 }
@@ -29,16 +30,29 @@ func (p *replayProgress) advance(step *store.Step, order stepNumberingMode) {
 	}
 
 	if order == sequential {
-		if m := step.More; m != nil && m.Precedes != 0 && m.Precedes < step.Number {
-			p.ahead = append(p.ahead, m.Precedes)
-		} else if step.Number > p.position {
-			p.ahead = nil
+		if wasInserted(step) {
+			p.ahead = append(p.ahead, step.More.Precedes)
+		} else {
+			p.inOrder = max(p.inOrder, step.Number)
+			if step.Number > p.position {
+				p.ahead = nil
+			}
 		}
 		p.position = max(p.position, step.Number)
 	}
 	for len(p.ahead) > 0 && p.replayed[p.ahead[len(p.ahead)-1]] {
 		p.ahead = p.ahead[:len(p.ahead)-1]
 	}
+}
+
+// wasInserted reports whether a step was first declared before an older one had been reached.
+func wasInserted(step *store.Step) bool {
+	return step.More != nil && step.More.Precedes != 0 && step.More.Precedes < step.Number
+}
+
+// reached reports whether the current attempt has declared the step with a number.
+func (p *replayProgress) reached(number uint32) bool {
+	return int(number) >= len(p.replayed) || p.replayed[number]
 }
 
 // replaying reports whether the current attempt has yet to reach the last step

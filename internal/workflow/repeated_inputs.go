@@ -31,6 +31,9 @@ func (t *StepTracker) closeGuardsLocked(ctx context.Context) error {
 			t.memory().comparisons.remove(g.key)
 		}
 	}
+	if t.work.comparison != nil {
+		t.memory().comparisons.remove(t.comparisonKey(""))
+	}
 	if !t.seeksRepeats {
 		return nil
 	}

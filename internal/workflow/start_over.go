@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/workerbridge"
 )
 
-// An [inputGuard] abandons a replay that would repeat a step. The replay ends as
+// An [inputGuard] or [workGuard] abandons a replay that would repeat a step. It ends as
 // in a shutdown: it starts no more steps, its inline steps get time to finish,
 // and then its context is canceled. No call fails before that, so the handler
 // cannot act on an error with a live context. This uses no attempt.
@@ -30,9 +30,19 @@ func (t *StepTracker) mayAbandonLocked() bool {
 	return t.history.total > 0 && t.probe == nil && !t.exited && !t.isAbandoned() && !t.attempt.Ended()
 }
 
-func (t *StepTracker) abandonReplayLocked(mismatch error) error {
-	t.abandoned.Store(&abandonment{mismatch})
+// abandonReplayLocked carries out a verdict other than [replayContinues]. A run that stops
+// waits for compatible code, since failing it would undo steps that may be correct.
+func (t *StepTracker) abandonReplayLocked(verdict replayVerdict, reason error) error {
+	a := new(abandonment)
+	if verdict == replayStopsRun {
+		a.mismatch = reason
+	}
+	t.abandoned.Store(a)
 	return errAbandoned
+}
+
+func (t *StepTracker) logStartOver(ctx context.Context, reason error) {
+	t.attempt.PoolLogger().InfoContext(ctx, "workflow replay is starting over", keyError, reason.Error())
 }
 
 func (t *StepTracker) isAbandoned() bool { return t.abandoned.Load() != nil }

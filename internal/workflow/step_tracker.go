@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
@@ -69,6 +70,7 @@ type StepTracker struct {
 	seeksRepeats      bool                   // a recorded step may have run early, so guards also note unchanged inputs
 	reportedUnguarded bool
 	reportedRepeats   lazySet[string] // step names
+	work              workGuard
 
 	addedWork        bool  // the handler has added or resumed a step, so it is no longer repeating itself
 	usesInline       bool  // as stored in [store.Waits].Inline
@@ -90,7 +92,9 @@ type StepTracker struct {
 
 // NewStepTracker returns the StepTracker of an attempt.
 func NewStepTracker(attempt *worker.Execution, log StepLog, host PublicAPIAdapter) *StepTracker {
-	return newStepTracker(attempt, attempt.Run(), log, host)
+	t := newStepTracker(attempt, attempt.Run(), log, host)
+	t.work.enabled = t.history.total > 0 && workerbridge.Follows(attempt, edition.RepeatedWorkGuard)
+	return t
 }
 
 func newStepTracker(attempt *worker.Execution, run *store.Run, log StepLog, host PublicAPIAdapter) *StepTracker {
@@ -129,7 +133,7 @@ func (t *StepTracker) DeclareGuarded(ctx context.Context, n store.NewStep, spec 
 		n.Run.Trace = telemetry.CaptureTrace(ctx)
 	}
 	err = t.withLock(ctx, func(logCtx context.Context) error {
-		n.Step.Nested = n.Step.Kind != store.StepSleep && t.scopes.current(ctx) != nil
+		setNesting(&n.Step, t.scopes.current(ctx))
 		if n.Step.When != store.StepNow {
 			id, err = t.declareCleanupLocked(logCtx, n, spec, plain)
 			return err
@@ -149,7 +153,9 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 	if err != nil {
 		return found, err
 	}
-	t.probeStepLocked(found, &n.Step, spec.Task, order)
+	if order == sequential {
+		t.noteStepLocked(ctx, found, &n.Step, spec.Task, plain)
+	}
 	if needs := len(n.Step.Needs); needs > store.MaxNeeds {
 		return found, fmt.Errorf("a step can depend on at most %d others, got %d: wait for them with WaitAll instead: %w", store.MaxNeeds, needs, store.ErrInvalid)
 	}

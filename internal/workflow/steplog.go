@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"context"
+	"iter"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -39,6 +40,9 @@ type StepLog interface {
 	// PendingCleanup returns the unfinished Undo and Finally steps. It reads all of
 	// the run's steps.
 	PendingCleanup(ctx context.Context) ([]*store.Run, error)
+	// StepsExcept yields the run's steps in any order, apart from those for whose ID known
+	// returns true. It reads all of them, and ends after an error.
+	StepsExcept(ctx context.Context, known func(store.RunID) bool) iter.Seq2[*store.Run, error]
 	// Cancel cancels a step that the run no longer needs in order to succeed.
 	// It does nothing if the step has finished.
 	Cancel(ctx context.Context, id store.RunID) error
@@ -74,4 +78,6 @@ type PublicAPIAdapter interface {
 	MaxPayload() int
 	// Usage returns the reporter of the process that executes the attempt.
 	Usage() *usage.Reporter
+	// AcceptedFindings returns the names that the process has passed to WithAcceptedFindings.
+	AcceptedFindings() []string
 }

@@ -50,6 +50,10 @@ func (t *StepTracker) memory() *workerMemory {
 	return workerbridge.SharedState(t.attempt, func() any { return new(workerMemory) }).(*workerMemory)
 }
 
+func (t *StepTracker) comparisonKey(task string) comparisonKey {
+	return comparisonKey{t.run.ID, t.history.generation, task}
+}
+
 // resolveTradeLocked abandons the replay, or reports that it continues despite a trade
 // whose new step is not stored yet.
 func (t *StepTracker) resolveTradeLocked(ctx context.Context, g *inputGuard, trade inputTrade) error {
@@ -58,7 +62,7 @@ func (t *StepTracker) resolveTradeLocked(ctx context.Context, g *inputGuard, tra
 		"the handler must pair names and inputs as it did before", added, recorded)
 	if g.comparison == nil {
 		g.comparison = t.memory().comparisons.add(g.key)
-		t.attempt.PoolLogger().InfoContext(ctx, "workflow replay is starting over", keyError, reason.Error())
+		t.logStartOver(ctx, reason)
 	}
 
 	// Replays can agree with each other and differ from the first execution without a deploy,
@@ -68,14 +72,11 @@ func (t *StepTracker) resolveTradeLocked(ctx context.Context, g *inputGuard, tra
 		g.comparison.markDifferent()
 	}
 
-	switch g.comparison.judge(trade, t.batch.written) {
-	case tradeAccepted:
+	verdict := g.comparison.judge(trade, t.batch.written)
+	if verdict == replayContinues {
 		return t.reportRepeatLocked(ctx, added, recorded, repeatAgreed)
-	case tradeStopsRun: // failing it would undo steps that may be correct
-		return t.abandonReplayLocked(reason)
-	default:
-		return t.abandonReplayLocked(nil)
 	}
+	return t.abandonReplayLocked(verdict, reason)
 }
 
 // reportRepeatLocked logs that a step has the input of an earlier one. It stores the

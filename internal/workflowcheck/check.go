@@ -197,7 +197,7 @@ func (c *checker) stepsOf(ctx context.Context, id store.RunID) ([]*store.Run, er
 }
 
 // position hashes the data that decides the path of a replay, apart from inputs and results: the steps,
-// their states, and the markers, which record versions and the winners of races.
+// their states, the markers, which record versions and the winners of races, and a failure since.
 func (c *checker) position(run *store.Run, steps []*store.Run) uint64 {
 	type stepPosition struct {
 		name, task, marker string
@@ -206,6 +206,7 @@ func (c *checker) position(run *store.Run, steps []*store.Run) uint64 {
 	var h maphash.Hash
 	h.SetSeed(c.seed)
 	maphash.WriteComparable(&h, run.Spec.Task)
+	maphash.WriteComparable(&h, workflow.FailedAfterLastStep(run))
 	for _, r := range steps {
 		at := stepPosition{name: r.Step.Name, task: r.Spec.Task}
 		if r.State.Final() {

@@ -104,7 +104,7 @@ func judge(task string, r replayResult, diverged []workflow.Divergence) (problem
 		if d.Doubt != "" {
 			unless = ", unless " + d.Doubt
 		}
-		report(faultIf(d.Doubt == ""), breakage.Name("new-step", task, d.Added), guardRemedy,
+		report(faultIf(d.Doubt == ""), breakage.NewStep(task, d.Added), guardRemedy,
 			"would run the new step %q before or in place of its recorded step %q%s", d.Added, d.Recorded, unless)
 	}
 
@@ -122,7 +122,7 @@ func judge(task string, r replayResult, diverged []workflow.Divergence) (problem
 	case isPanic:
 		report(cron.Warning, breakage.Name("later-panic", task), "correct the code after its recorded steps", "panics after its replay: %s", describePanic(panicked.Value))
 	case r.err != nil && !complete:
-		report(cron.Warning, breakage.Name("replay-error", task),
+		report(cron.Warning, breakage.ReplayError(task),
 			"move calls that can fail into steps", "was not checked, because its handler failed before reaching its last recorded step")
 	}
 	return problems

@@ -2,6 +2,9 @@ package remote
 
 import (
 	"context"
+	"errors"
+	"iter"
+	"maps"
 	"sync"
 
 	"github.com/escapement-go/scheduler"
@@ -62,15 +65,8 @@ func (c *stepCache) CatchUp(ctx context.Context) error {
 func (c *stepCache) addPage(page *pb.StepsResponse) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, record := range page.Settled {
-		step, err := stepOf(&pb.StepsResponse{Record: record})
-		if err != nil {
-			return false
-		}
-		c.steps[step.ID] = step
-	}
-	for _, id := range page.Unsettled {
-		c.steps[runID(id)] = nil
+	if err := decodePage(page, c.steps); err != nil {
+		return false
 	}
 	c.complete = len(page.Next) == 0
 	return !c.complete
@@ -97,6 +93,74 @@ func (c *stepCache) Add(ctx context.Context, add *store.AddSteps) (outdated bool
 	}
 	c.mu.Unlock()
 	return c.workflowStepClient.Add(ctx, add)
+}
+
+// StepsExcept needs no further page if the cache is complete.
+func (c *stepCache) StepsExcept(ctx context.Context, known func(store.RunID) bool) iter.Seq2[*store.Run, error] {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.complete {
+		return c.workflowStepClient.StepsExcept(ctx, known)
+	}
+	steps := maps.Clone(c.steps)
+	return func(yield func(*store.Run, error) bool) { c.yieldSteps(ctx, steps, known, yield) }
+}
+
+func (l workflowStepClient) StepsExcept(ctx context.Context, known func(store.RunID) bool) iter.Seq2[*store.Run, error] {
+	return func(yield func(*store.Run, error) bool) {
+		var cursor []byte
+		for {
+			steps := make(map[store.RunID]*store.Run)
+			page, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_Page{Page: cursor}})
+			if err == nil {
+				err = decodePage(page, steps)
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			if !l.yieldSteps(ctx, steps, known, yield) || len(page.Next) == 0 {
+				return
+			}
+			cursor = page.Next
+		}
+	}
+}
+
+// yieldSteps yields the steps that are not known, and reads those that are nil from the
+// cluster. It reports whether the iteration may continue.
+func (l workflowStepClient) yieldSteps(ctx context.Context, steps map[store.RunID]*store.Run, known func(store.RunID) bool, yield func(*store.Run, error) bool) bool {
+	for id, step := range steps {
+		if known(id) {
+			continue
+		}
+		var err error
+		if step == nil {
+			step, err = l.Step(ctx, id)
+		}
+		if errors.Is(err, scheduler.ErrNotFound) { // the write that added it has failed
+			continue
+		}
+		if !yield(step, err) || err != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// decodePage adds the steps of a page to steps. Those that may still change are nil.
+func decodePage(page *pb.StepsResponse, steps map[store.RunID]*store.Run) error {
+	for _, record := range page.Settled {
+		step, err := stepOf(&pb.StepsResponse{Record: record})
+		if err != nil {
+			return err
+		}
+		steps[step.ID] = step
+	}
+	for _, id := range page.Unsettled {
+		steps[runID(id)] = nil
+	}
+	return nil
 }
 
 // stepPage returns the steps of run that follow cursor, in descending order of ID.

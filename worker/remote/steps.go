@@ -30,6 +30,8 @@ type handlerSchedulerClient struct {
 
 func (h handlerSchedulerClient) MaxPayload() int { return h.maxPayload }
 
+func (h handlerSchedulerClient) AcceptedFindings() []string { return h.w.opts.AcceptedFindings }
+
 func (h handlerSchedulerClient) StepLog(x *worker.Execution) workflow.StepLog {
 	return withStepCache(workflowStepClient{h.w, x.ID(), x.Fence()}, x.Run())
 }

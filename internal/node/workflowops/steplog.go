@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"time"
 
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
@@ -184,6 +185,22 @@ func (s workflowStepStore) PendingCleanup(ctx context.Context) (steps []*store.R
 		}
 	}
 	return steps, ctx.Err()
+}
+
+func (s workflowStepStore) StepsExcept(ctx context.Context, known func(store.RunID) bool) iter.Seq2[*store.Run, error] {
+	return func(yield func(*store.Run, error) bool) {
+		for r, err := range s.runs.AllSteps(ctx, s.run) {
+			if err == nil && known(r.ID) {
+				continue
+			}
+			if !yield(r, err) || err != nil {
+				return
+			}
+		}
+		if err := ctx.Err(); err != nil {
+			yield(nil, err)
+		}
+	}
 }
 
 func (s workflowStepStore) Cancel(ctx context.Context, id store.RunID) error {

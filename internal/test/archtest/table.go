@@ -74,7 +74,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/bridge", May: []string{"engine/cron", "internal/site/sitestatus", "internal/dispatch", "internal/schedule/reconcile", "internal/backup", "internal/backup/crypt", "internal/node", "internal/node/replica", "internal/node/workflowops", "cluster", "store", "worker"}},
 
 		// The handler side of workflows, shared by nodes and remote workers.
-		{Path: "internal/workflow", May: []string{"internal/telemetry", "internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec", "internal/typederr", "internal/workerbridge", "internal/storebridge/...", "internal/jsonerr"}},
+		{Path: "internal/workflow", May: []string{"internal/telemetry", "internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec", "internal/typederr", "internal/workerbridge", "internal/storebridge/...", "internal/jsonerr", "internal/breakage"}},
 		{Path: "internal/workflowcheck", May: []string{"engine/cron", "store", "worker", "internal/breakage", "internal/node", "internal/runspec", "internal/workflow", "internal/fastjson", "internal/inputfields", "internal/jsonerr", "internal/trailer", "internal/typederr"}},
 
 		// Pure cores.

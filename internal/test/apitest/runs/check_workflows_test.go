@@ -62,6 +62,12 @@ func (f *scriptedFlow) run(ctx context.Context, script string) (err error) {
 			_, err = quoteTask.Step(ctx, name, 1).Wait(ctx)
 		case "other-task":
 			_, err = refundTask.Step(ctx, name, 1).Wait(ctx)
+		case "own-input":
+			_, err = quoteTask.Step(ctx, name, int(name[0])).Wait(ctx)
+		case "nested":
+			_, err = scheduler.Step(ctx, name, func(ctx context.Context) (int, error) { return 0, f.run(ctx, "inline:inner sleep:pause") })
+		case "deferred":
+			defer func() { refundTask.Step(ctx, name, 1, scheduler.Finally()) }()
 		case "undo":
 			refundTask.Step(ctx, name, 1, scheduler.Undo())
 		case "sleep":
@@ -112,6 +118,9 @@ func TestLongCheck_ReplaysWorkflows(t *testing.T) {
 			"inline:a panic task:b undo:c sleep:d":              fault + "panics",
 			"inline:a fail task:b undo:c sleep:d":               warning + "handler failed",
 			"inline:a hang fail inline:a task:b undo:c sleep:d": warning + "more than 10s",
+		},
+		"inline:a nested:b": {
+			"inline:z nested:b": fault + `"z" before or in place of its recorded step "a"`,
 		},
 		"inline:a signal:paid": {
 			"inline:a signal:paid inline:z": "",
@@ -167,4 +176,47 @@ func TestLongCheck_ReplaysOnlyOnRequestAndStopsAtPosition(t *testing.T) {
 		apitest.WantEqual(t, "replays", f.replays.Load(), 0)
 		wantCheck(t, dir, f.options("inline:a signal:paid panic")) // the run is ready, but has never got that far
 	})
+}
+
+// These runs are ready to continue, so a replay goes on to steps that they have not recorded.
+func TestLongCheck_TellsNextStepFromReplacement(t *testing.T) {
+	const fault, warning = "fault flow 1 workflow ~ ", "warning flow 1 workflow ~ "
+	for stored, changes := range map[string]map[string]string{
+		"deferred:stop signal:paid": {
+			"deferred:stop signal:paid task:next":   "",
+			"deferred:stop signal:paid inline:next": "",
+			"deferred:stop task:z signal:paid":      fault + `"z" before or in place of its recorded step "reply"`,
+		},
+		"own-input:a own-input:b signal:paid": {
+			"own-input:a signal:paid own-input:c":             "",
+			"own-input:a signal:paid own-input:c own-input:b": "",
+			"own-input:a signal:paid own-input:b2":            fault + `"b2" before or in place of its recorded step "b"`,
+			"own-input:a own-input:z signal:paid":             fault + `"z" before or in place of its recorded step "b"`,
+		},
+		"own-input:a own-input:report fail": {
+			"own-input:a own-input:ship":    warning + "unless that was on an error path",
+			"own-input:a own-input:renamed": fault + `"renamed" before or in place of its recorded step "report"`,
+			"own-input:z own-input:report":  fault + `"z" before or in place of its recorded step "a"`,
+		},
+		"own-input:a inline:b fail": {
+			"own-input:a inline:z": fault + `"z" before or in place of its recorded step "b"`,
+		},
+	} {
+		t.Run(stored, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				dir := t.TempDir()
+				deploy(t, dir, func(s *scheduler.Scheduler) {
+					run := apitest.Enqueue(t, s, scriptedTask, 1, apitest.ExactBackoff(time.Hour, 3))
+					time.Sleep(10 * time.Minute)
+					apitest.NoError(t, s.PauseQueue(t.Context(), scheduler.DefaultQueue))
+					apitest.NoError(t, scheduler.NewSignal[int]("paid").Send(t.Context(), s, run.ID(), 1))
+				}, new(scriptedFlow).options(stored)...)
+
+				for script, want := range changes {
+					t.Log("changed to", script)
+					wantCheck(t, dir, new(scriptedFlow).options(script), slices.DeleteFunc([]string{want}, func(s string) bool { return s == "" })...)
+				}
+			})
+		})
+	}
 }
