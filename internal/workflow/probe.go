@@ -30,16 +30,17 @@ type Probe struct {
 	end     func()
 	tracker atomic.Pointer[StepTracker]
 
-	mu        sync.Mutex
-	unreached map[store.RunID]*store.Run // the records that a replay should declare
-	unread    map[string]*store.Run      // by name: the records with a result that it may read
-	overlay   map[store.RunID]*store.Run
-	added     []addedStep
-	inputs    map[store.RunID]workFingerprint // of unreached; nil until a task step is added
-	reached   []string
-	read      ReadTypes
-	stalled   bool        // at the end, a goroutine was blocked other than in a wait
-	idle      *time.Timer // ends the replay of a handler with several goroutines
+	mu          sync.Mutex
+	unreached   map[store.RunID]*store.Run // the records that a replay should declare
+	unread      map[string]*store.Run      // by name: the records with a result that it may read
+	overlay     map[store.RunID]*store.Run
+	added       []addedStep
+	inputs      map[store.RunID]workFingerprint // of unreached; nil until a task step is added
+	reached     []string
+	addedBefore map[store.RunID]int // by record: the length of added when the handler declared it
+	read        ReadTypes
+	stalled     bool        // at the end, a goroutine was blocked other than in a wait
+	idle        *time.Timer // ends the replay of a handler with several goroutines
 }
 
 // goroutineGrace is the time that a Probe waits for the other goroutines of a handler to reach
@@ -53,7 +54,8 @@ func NewProbe(run *store.Run, records []*store.Run, log StepLog) *Probe {
 	p := &Probe{
 		StepLog: log, run: run, records: records, done: make(chan struct{}),
 		unreached: make(map[store.RunID]*store.Run), unread: make(map[string]*store.Run), overlay: make(map[store.RunID]*store.Run),
-		read: ReadTypes{Results: make(map[uint32]reflect.Type), Errors: make(map[string]reflect.Type)},
+		addedBefore: make(map[store.RunID]int),
+		read:        ReadTypes{Results: make(map[uint32]reflect.Type), Errors: make(map[string]reflect.Type)},
 	}
 	p.end = sync.OnceFunc(func() { close(p.done) })
 	for _, r := range records {
@@ -134,6 +136,9 @@ func (p *Probe) noteReached(r *store.Run) {
 		return
 	}
 	p.reached = append(p.reached, r.Step.Name)
+	if p.unreached[r.ID] != nil {
+		p.addedBefore[r.ID] = len(p.added)
+	}
 	if delete(p.unreached, r.ID); p.idle != nil {
 		p.idle.Reset(goroutineGrace)
 	}

@@ -10,6 +10,7 @@ import (
 // An addedStep is one that the handler of a dry run declared although the run has no record of it.
 type addedStep struct {
 	store.Step
+	index    int // in [Probe].added
 	task     string
 	input    workFingerprint
 	after    uint32 // the records up to this number precede it in the code
@@ -47,6 +48,7 @@ func (t *StepTracker) probeStepLocked(ctx context.Context, step *store.Step, tas
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.ended() {
+		a.index = len(p.added)
 		p.added, p.inputs = append(p.added, a), inputs
 	}
 }
@@ -86,6 +88,8 @@ func (p *Probe) divergenceLocked(a *addedStep) (doubtful Divergence) {
 func (p *Probe) displacesLocked(a *addedStep, r *store.Run) bool {
 	unreached := p.unreached[r.ID] != nil
 	switch {
+	case !unreached && p.addedBefore[r.ID] <= a.index: // its number may be higher, as after a manual retry
+		return false
 	case unreached && p.repeatsLocked(a, r): // renamed, wherever it is
 		return true
 	case unreached && a.frontier && p.isLeftBehind(r):
