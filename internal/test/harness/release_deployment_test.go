@@ -3,6 +3,7 @@
 package harness_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -68,12 +69,23 @@ type deployment struct {
 	client           *http.Client
 	processes        map[string]*harness.Process
 
+	// If role is set, the processes that start next run that function of the test
+	// binary instead, and are passed release.
+	role, release string
+
 	mu      sync.Mutex
 	effects map[string]int // how often handlers reported each side effect
 }
 
 // deploy starts all processes from one binary and waits until they are ready.
 func deploy(t *testing.T, binary string) *deployment {
+	t.Helper()
+	d := newDeployment(t)
+	d.start(binary, processIDs...)
+	return d
+}
+
+func newDeployment(t *testing.T) *deployment {
 	t.Helper()
 	addresses := func(ids []string) map[string]string {
 		byID := make(map[string]string)
@@ -82,21 +94,19 @@ func deploy(t *testing.T, binary string) *deployment {
 		}
 		return byID
 	}
-	d := &deployment{
+	return &deployment{
 		t: t, dir: t.TempDir(), raft: addresses(nodeIDs), grpc: addresses(nodeIDs), http: addresses(processIDs),
 		client:    &http.Client{Timeout: 15 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}},
 		processes: make(map[string]*harness.Process), effects: make(map[string]int),
 	}
-	d.start(binary, processIDs...)
-	return d
 }
 
 // start starts processes and waits until they are ready.
 func (d *deployment) start(binary string, ids ...string) {
 	d.t.Helper()
 	for _, id := range ids {
-		args := map[string]any{"ID": id, "Dir": filepath.Join(d.dir, id), "Raft": d.raft, "GRPC": d.grpc, "HTTP": d.http}
-		p, err := harness.Spawn(binary, id, args, func(line []byte) {
+		args := map[string]any{"ID": id, "Dir": filepath.Join(d.dir, id), "Raft": d.raft, "GRPC": d.grpc, "HTTP": d.http, "Release": d.release}
+		p, err := harness.Spawn(binary, cmp.Or(d.role, id), args, func(line []byte) {
 			d.mu.Lock()
 			defer d.mu.Unlock()
 			d.effects[strings.TrimSpace(string(line))]++

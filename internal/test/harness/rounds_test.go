@@ -30,7 +30,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	harness.Main(map[string]harness.SubprocessMainFunc{"node": nodeRole})
+	harness.Main(map[string]harness.SubprocessMainFunc{"node": nodeRole, "shop": shopRole})
 	testmain.Run(m)
 }
 
