@@ -50,7 +50,7 @@ var block = regexp.MustCompile("(?s)\n```go\n(.*?)\n```")
 
 func TestDocs_SnippetsCompile(t *testing.T) {
 	var programs []string
-	for _, dir := range []string{".", "../examples", "../service", "../internal/service", "../internal/test/migration", "../example_placement_test.go", "../example_schedule_test.go", "../encryption/example_test.go", "../ai", "../integration", "../outbox/outboxtest", "../scripts/testdata/neighbors"} {
+	for _, dir := range []string{".", "../examples", "../service", "../internal/service", "../internal/test/migration", "../example_edition_test.go", "../example_placement_test.go", "../example_schedule_test.go", "../encryption/example_test.go", "../ai", "../integration", "../outbox/outboxtest", "../scripts/testdata/neighbors"} {
 		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || filepath.Ext(path) != ".go" {
 				return err
