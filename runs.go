@@ -61,7 +61,8 @@ func (s *Scheduler) await(ctx context.Context, id RunID, options bool) (Run, *st
 //
 // Some runs stay unfinished until their handler returns: those that use [Step] or
 // [Debounce], or have a [Key] in an ordered queue. Cancel waits up to two seconds
-// for such a run to finish.
+// for such a run to finish. If the handler's process has [WithEdition], the handler counts
+// toward limits and overlap policies until it returns, for at most ten minutes.
 //
 // A workflow that is paused by [PauseOnFailure] starts its cleanup and ends as [Failed].
 //

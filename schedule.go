@@ -67,7 +67,7 @@ type OverlapPolicy uint32
 const (
 	OverlapSkip    = OverlapPolicy(store.OverlapSkip)    // default: skip the tick or merge it into a pending run; reject RunNow
 	OverlapAllow   = OverlapPolicy(store.OverlapAllow)   // run concurrently
-	OverlapReplace = OverlapPolicy(store.OverlapReplace) // cancel the earlier run; wait for it only if it has Undo or Finally steps
+	OverlapReplace = OverlapPolicy(store.OverlapReplace) // cancel the earlier run; wait for its Undo and Finally steps and, with [WithEdition], its handler
 )
 
 // OverlapQueue returns a policy that queues up to n runs (1 to 1,000) behind a schedule's

@@ -149,7 +149,7 @@ type Gate struct {
 	// The remaining fields are set for a closed concurrency gate.
 	Have int   `json:"have,omitzero"` // current concurrency
 	Most int   `json:"most,omitzero"` // the limit
-	By   RunID `json:"by,omitzero"`   // for a key limit, the most recently started run; for order, the run that blocks the key
+	By   RunID `json:"by,omitzero"`   // for a key limit, the most recently started run; for order, the run that blocks the key; or a canceled run whose handler is in the way
 }
 
 // Explain reports why a run has not started, its progress, or how it finished. For

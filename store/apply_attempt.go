@@ -61,7 +61,7 @@ func (h *attemptCommandHandler) leaseRun(session uint64, id RunID) Code {
 	switch {
 	case r == nil:
 		return CodeNotFound
-	case r.State != Scheduled:
+	case r.State != Scheduled, len(h.queues.stopping.BlockingRetry(r)) > 0:
 		return CodeConflict
 	case h.timeUntilDue(r) > maxLeaseLead, h.timeUntilDue(r) > 0 && r.Debouncing():
 		return CodeNotDue
@@ -318,7 +318,7 @@ const maxFreeInterrupts = 100
 func (h *attemptCommandHandler) endLease(e *EndLease) Result {
 	r := h.runs.leasedRun(e.Run, e.Fence)
 	if r == nil || r.AtSite() {
-		h.finalizer.handlerStopped(RevokedLease{e.Run, e.Fence, h.finalizer.stepIndex.revoked[e.Fence].Session})
+		h.finalizer.handlerStopped(RevokedLease{e.Run, e.Fence, h.finalizer.revokedSession(e.Fence)})
 		return Result{Code: CodeStale, Run: e.Run}
 	}
 	n := *r
@@ -374,6 +374,9 @@ func (h *attemptCommandHandler) move(c *MoveRun) Result {
 func (h *attemptCommandHandler) yield(y *Yield) Result {
 	r := h.runs.leasedRun(y.Run, y.Fence)
 	if r == nil {
+		if stopping := h.queues.stopping.byFence[y.Fence]; stopping != nil && stopping.ID == y.Run && !y.Back {
+			h.finalizer.releaseStopping(stopping)
+		}
 		return Result{Code: CodeStale, Run: y.Run}
 	}
 

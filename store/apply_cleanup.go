@@ -74,7 +74,7 @@ func (s *stepIndex) hasCleanup(id RunID) bool {
 // mayDeclareCleanup reports whether workflow r could still add cleanup steps after
 // being canceled. It could if [Run.AwaitsHandler] holds and its handler has not returned.
 func (s *stepIndex) mayDeclareCleanup(r *Run) bool {
-	return r.AwaitsHandler() && (r.State == Running || s.Revoked(RevokedLease{r.ID, r.Fence, r.Session}))
+	return r.AwaitsHandler() && (r.State == Running || s.awaitsStop(r.lease()))
 }
 
 // AwaitsHandler reports whether the run, if canceled at [Level2], stays unfinished

@@ -252,6 +252,9 @@ func (h *enqueueCommandHandler) retryFinished(c *RunCommand, parent *WaitUpdate)
 		}
 		return
 	}
+	if len(h.runs.queues.stopping.BlockingRetry(&n)) > 0 { // see releaseStopping
+		n.More.ExpireAt, n.More.EndBy = 0, 0
+	}
 	h.scheduleHandler.addRetriedRun(&n)
 	h.runs.publish(nil, &n, EventRescheduled)
 }

@@ -202,11 +202,15 @@ func (f *runFinalizer) finish(r, n *Run, outcome Outcome) { f.finishAt(r, n, out
 
 // finishAt is [runFinalizer.finish] with the finish time, in ns wall, of a run that need not wait.
 func (f *runFinalizer) finishAt(r, n *Run, outcome Outcome, at int64) {
-	if len(f.revokedBy(r, outcome)) > 0 { // its handler may be executing
+	executing := len(f.revokedBy(r, outcome)) > 0 // as far as the state can tell
+	if executing {
 		f.recordEffects(n, EffectsUnknown)
 	}
 	if !f.deferFinish(r, n, outcome) {
 		f.finalize(r, n, outcome, at)
+	}
+	if executing {
+		f.countStopping(r, n)
 	}
 }
 

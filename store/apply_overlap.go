@@ -18,20 +18,25 @@ const (
 // checkOverlap uses the schedule's overlap policy to decide what happens to a new tick,
 // manual start or retry. blocker is an unfinished run of the schedule that is in the way,
 // if any. To check whether an item already in sc.Waiting may start, use [Schedule.Room].
-func (sc *Schedule) checkOverlap(kind WaitKind) (blocker RunID, decision overlapPolicyDecision) {
-	if !sc.Contended() {
+// The canceled handlers in stopping count like unfinished runs.
+func (sc *Schedule) checkOverlap(kind WaitKind, stopping *stoppingTable) (blocker RunID, decision overlapPolicyDecision) {
+	switch handlers := stopping.BlockingSchedule(sc); {
+	case len(handlers) == 0 && !sc.Contended():
 		return RunID{}, decisionStart
+	case len(sc.Live) > 0:
+		blocker = sc.Live[0]
+	case len(handlers) > 0:
+		blocker = handlers[0].ID
 	}
 
-	if len(sc.Live) > 0 {
-		blocker = sc.Live[0]
-	}
 	switch {
 	case kind == WaitRetried: // an older run never replaces a newer one
 		return blocker, decisionQueue
 	case sc.Overlap == OverlapReplace:
 		return blocker, decisionReplace
 	case sc.Overlap == OverlapQueue && sc.queuedStarts() < int(sc.QueueMax):
+		return blocker, decisionQueue
+	case kind == WaitManual && !sc.Contended(): // the caller cannot tell when a canceled handler returns
 		return blocker, decisionQueue
 	}
 	return blocker, decisionSkip

@@ -2,7 +2,6 @@ package store
 
 import (
 	"iter"
-	"maps"
 	"slices"
 	"time"
 )
@@ -17,11 +16,15 @@ import (
 // Keeping the canceled run alive instead would also delay everything that only
 // waits for its outcome. That is done only where the next run of its key must
 // wait too; see [State.BlocksKey].
+//
+// Limits and overlap policies must outlast the run, so a lease that they wait for is
+// recorded in the [stoppingTable]. The same events remove it from both places.
 
 // StopTimeout is how long the scheduler waits for work to stop, in two situations:
 //
 //   - A handler ignores cancellation. After the timeout, the workflow's cleanup or the
-//     next run with the same ordering or debounce key starts anyway.
+//     next run with the same ordering or debounce key starts anyway, and the handler
+//     stops counting toward limits; see [Session].CountsCanceled.
 //   - A step keeps going after its workflow failed or was canceled. After the timeout,
 //     the step is canceled, unless a compensation (undo) step depends on it.
 //
@@ -35,17 +38,22 @@ type revokedLeaseEntry struct {
 
 // Revoked reports whether the store is still waiting for the handler that held lease l
 // to stop. A cancellation or timeout revokes a lease at once, but the handler executes
-// until it notices. Meanwhile, its workflow's cleanup steps do not start.
-func (s *stepIndex) Revoked(l RevokedLease) bool {
-	entry, ok := s.revoked[l.Fence]
-	return ok && entry.RevokedLease == l
+// until it notices. Meanwhile, its workflow's cleanup steps do not start, and it may
+// count toward limits.
+func (s *State) Revoked(l RevokedLease) bool {
+	return s.stepIndex.awaitsStop(l) || s.stopping.find(l) != nil
 }
 
 // RevokedLeases yields, in no order, the canceled attempts that are still executing.
-func (s *stepIndex) RevokedLeases() iter.Seq[RevokedLease] {
+func (s *State) RevokedLeases() iter.Seq[RevokedLease] {
 	return func(yield func(RevokedLease) bool) {
-		for _, entry := range s.revoked {
+		for _, entry := range s.stepIndex.revoked {
 			if !yield(entry.RevokedLease) {
+				return
+			}
+		}
+		for _, h := range s.stopping.all {
+			if !s.stepIndex.awaitsStop(h.lease()) && !yield(h.lease()) {
 				return
 			}
 		}
@@ -54,14 +62,35 @@ func (s *stepIndex) RevokedLeases() iter.Seq[RevokedLease] {
 
 // RevokedSessions yields, in no order, the worker sessions still executing canceled
 // attempts.
-func (s *stepIndex) RevokedSessions() iter.Seq[uint64] { return maps.Keys(s.revokedBySession) }
+func (s *State) RevokedSessions() iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		for session := range s.stepIndex.revokedBySession {
+			if !yield(session) {
+				return
+			}
+		}
+		for session := range s.stopping.bySession {
+			if s.stepIndex.revokedBySession[session] == 0 && !yield(session) {
+				return
+			}
+		}
+	}
+}
 
 // HasRevoked reports whether a worker session is still executing canceled attempts.
-func (s *stepIndex) HasRevoked(session uint64) bool { return s.revokedBySession[session] > 0 }
+func (s *State) HasRevoked(session uint64) bool {
+	return s.stepIndex.revokedBySession[session]+len(s.stopping.bySession[session]) > 0
+}
+
+// awaitsStop reports whether a run lists l in its [Steps].Revoked.
+func (s *stepIndex) awaitsStop(l RevokedLease) bool {
+	entry, ok := s.revoked[l.Fence]
+	return ok && entry.RevokedLease == l
+}
 
 func (s *stepIndex) indexRevoked(holder RunID, leases ...RevokedLease) {
 	for _, l := range leases {
-		if !s.Revoked(l) {
+		if !s.awaitsStop(l) {
 			s.revokedBySession[l.Session]++
 		}
 		s.revoked[l.Fence] = revokedLeaseEntry{l, holder}
@@ -70,7 +99,7 @@ func (s *stepIndex) indexRevoked(holder RunID, leases ...RevokedLease) {
 
 func (s *stepIndex) forgetRevoked(leases ...RevokedLease) {
 	for _, l := range leases {
-		if !s.Revoked(l) {
+		if !s.awaitsStop(l) {
 			continue
 		}
 		delete(s.revoked, l.Fence)
@@ -82,7 +111,7 @@ func (s *stepIndex) forgetRevoked(leases ...RevokedLease) {
 
 func (s *stepIndex) stillRevoked(leases []RevokedLease) (remaining []RevokedLease) {
 	for _, l := range leases {
-		if s.Revoked(l) {
+		if s.awaitsStop(l) {
 			remaining = append(remaining, l)
 		}
 	}
@@ -165,13 +194,23 @@ func (f *runFinalizer) transferRevoked(r, n *Run, outcome Outcome) {
 }
 
 // handlerStopped records that the handler with revoked lease l has returned or was
-// lost, so that it no longer delays a workflow's cleanup. Other leases are ignored.
+// lost, so that it no longer delays a workflow's cleanup or counts toward limits. Other
+// leases are ignored.
 func (f *runFinalizer) handlerStopped(l RevokedLease) {
-	if !f.stepIndex.Revoked(l) {
+	f.releaseStopping(f.runs.queues.stopping.find(l))
+	if !f.stepIndex.awaitsStop(l) {
 		return
 	}
 	f.stopped = append(f.stopped, f.stepIndex.revoked[l.Fence].holder)
 	f.stepIndex.forgetRevoked(l)
+}
+
+// revokedSession returns the session of the revoked lease with the given fence, or 0.
+func (f *runFinalizer) revokedSession(fence uint64) uint64 {
+	if h := f.runs.queues.stopping.byFence[fence]; h != nil {
+		return h.Session
+	}
+	return f.stepIndex.revoked[fence].Session
 }
 
 // processStoppedHandlers lets workflows proceed with cleanup once their canceled handlers

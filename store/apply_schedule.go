@@ -546,7 +546,7 @@ func (h *scheduleCommandHandler) addRetriedRun(r *Run) {
 	}
 
 	n := *old
-	if _, decision := n.checkOverlap(WaitRetried); decision == decisionStart {
+	if _, decision := n.checkOverlap(WaitRetried, h.queues.stopping); decision == decisionStart {
 		n.Live = append(slices.Clip(old.Live), r.ID)
 	} else {
 		r.Due, r.More.ExpireAt, r.More.EndBy = Never, 0, 0

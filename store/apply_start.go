@@ -33,7 +33,7 @@ func (s *scheduledRunCreator) runNow(c *RunNow) Result {
 
 	n := *old
 	r := s.newRun(&n, *c)
-	blocker, decision := n.checkOverlap(WaitManual)
+	blocker, decision := n.checkOverlap(WaitManual, s.runs.queues.stopping)
 	if reason := s.runs.queues.oversizedReason(r.Spec); reason != "" {
 		return Result{Code: CodeInvalid, Text: reason}
 	}
@@ -72,7 +72,7 @@ func (s *scheduledRunCreator) startQueued(c *StartCommand) Result {
 	switch {
 	case old == nil:
 		return Result{Code: CodeNotFound, Text: c.Schedule}
-	case len(old.Waiting) == 0 || old.Waiting[0] != c.Wait:
+	case len(old.Waiting) == 0 || old.Waiting[0] != c.Wait, len(s.runs.queues.stopping.BlockingSchedule(old)) > 0:
 		return Result{Code: CodeConflict, Text: c.Schedule}
 	case !c.valid():
 		return Result{Code: CodeInvalid, Text: c.Schedule}
@@ -383,7 +383,7 @@ const replacedByLaterRun = "canceled: a later run of its schedule took its place
 
 // replaceLive implements [OverlapReplace]: it cancels the active and queued runs of
 // schedule n. It returns false if the new run must wait for the canceled runs' cleanup
-// steps. It modifies n, so the caller must store n afterward.
+// steps or handlers. It modifies n, so the caller must store n afterward.
 func (s *scheduledRunCreator) replaceLive(n *Schedule) (free bool) {
 	var cleaning []RunID
 	for _, id := range n.Live {
@@ -402,7 +402,7 @@ func (s *scheduledRunCreator) replaceLive(n *Schedule) (free bool) {
 		n.Waiting = append([]Wait(nil), n.Waiting[1:]...) // nil if it is empty
 	}
 	n.Live = cleaning
-	return len(cleaning) == 0
+	return len(cleaning)+len(s.runs.queues.stopping.BlockingSchedule(n)) == 0
 }
 
 func (c *StartCommand) valid() bool {

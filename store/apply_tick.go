@@ -83,9 +83,10 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 	r.More.setStartDeadline(r.Spec, s.elapsedAt(clock, t.Nominal)+t.Delay)
 	s.clampPeriod(n, r)
 
-	blocker, decision := n.checkOverlap(WaitQueued)
+	blocker, decision := n.checkOverlap(WaitQueued, s.runs.queues.stopping)
 	status := ""
-	if decision == decisionSkip || decision == decisionQueue || decision == decisionReplace && s.runs.singleUnstarted(n.Live) {
+	yields := decision == decisionSkip || decision == decisionQueue || decision == decisionReplace && s.runs.singleUnstarted(n.Live)
+	if yields && len(n.Live) > 0 {
 		blocker, status = s.expedite(n.Live, t.Delay)
 	}
 
@@ -97,7 +98,7 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 		s.tickRecorder.record(n, tick)
 		return
 	case decision == decisionSkip:
-		if len(n.Live) > 0 { // otherwise a quota, not a run, is blocking the queue
+		if len(n.Live) > 0 { // otherwise a quota or a canceled handler is in the way
 			n.Skips++
 		}
 		tick.Outcome, tick.Run, tick.Reason = TickSkipped, blocker, n.skipReason()
@@ -143,10 +144,14 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 	if ahead := t.Nominal - s.now(clock); ahead > 0 && ahead <= maxLeaseLead {
 		r.Due += ahead
 	}
-	if decision == decisionQueue {
+	switch {
+	case decision == decisionQueue && len(n.Live) == 0: // behind a canceled handler
+		n.Skips = 0
+		s.queueRun(n, r, r.Due)
+	case decision == decisionQueue:
 		n.Skips++ // so that State.Silenced reports cleanup that hangs
 		s.queueRun(n, r, r.Due)
-	} else {
+	default:
 		n.Skips = 0 // an earlier run may still be live
 		s.addRun(n, r)
 	}

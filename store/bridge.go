@@ -13,6 +13,7 @@ var _ = storebridge.Register(&storebridge.StoreOperations[State, Image, Run, Spe
 	UnknownOutcomes: func(s *State, sample int) []storebridge.UnknownOutcomeGroup {
 		return s.unknownOutcomes.summarize(sample)
 	},
+	Stopping: func(s *State) storebridge.StoppingHandlers[Run, Schedule] { return s.stopping },
 
 	MayLiftAttempts: (*Run).mayLiftAttempts,
 	HasStuckRuns:    hasStuckRuns,

@@ -154,6 +154,9 @@ var features = append([]versionGatedFeature{
 	{"recording the edition of a process", format.SessionEditions.Level(), func(c *Command) bool {
 		return c.Defaults.namesEdition() || c.Open != nil && c.Open.Defaults.namesEdition()
 	}},
+	{"counting canceled handlers toward limits", format.StoppingHandlers.Level(), func(c *Command) bool {
+		return c.Defaults.countsCanceled() || c.Open != nil && c.Open.Defaults.countsCanceled()
+	}},
 	{"auditing a reload", format.CommandInfo.Level(), func(c *Command) bool {
 		return c.Defaults != nil && c.Defaults.Update != nil && c.Defaults.Update.Reload != ""
 	}},

@@ -12,6 +12,8 @@ func format10Records() map[string]record {
 	records := format9Records()
 	records["merged-tick"] = &store.RunMore{Merged: &store.MergedTick{At: 1, Since: 2}}
 	records["edition-defaults"] = &store.SetDefaults{Session: 1, Edition: 2027}
+	records["counts-canceled-defaults"] = &store.SetDefaults{Session: 1, CountsCanceled: true}
+	records["counts-canceled-session"] = &store.Session{ID: 1, Node: "n", CountsCanceled: true}
 	records["edition-session"] = &store.Session{ID: 1, Node: "n", Edition: 2027}
 	records["chosen-attempts"] = &store.Spec{Task: "t", ChosenAttempts: true}
 	records["chosen-attempts-run"] = &store.NewRun{ChosenAttempts: true}

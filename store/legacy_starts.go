@@ -44,7 +44,7 @@ func (h legacyCommandHandler) tick(t *TickCommand) Result {
 
 func (h legacyCommandHandler) fire(n *Schedule, t *TickCommand) {
 	tick := Tick{From: t.Nominal, To: t.Nominal, Reason: t.Reason}
-	switch blocker, decision := n.checkOverlap(WaitQueued); {
+	switch blocker, decision := n.checkOverlap(WaitQueued, h.stopping); {
 	case decision == decisionQueue:
 		h.tickRecorder.reserve(n, t.Nominal, t.Nominal)
 		n.queueStart(Wait{Kind: WaitQueued, From: t.Nominal, To: t.Nominal})
@@ -77,7 +77,7 @@ func (h legacyCommandHandler) runNow(c *RunNow) Result {
 	}
 
 	n := *old
-	switch blocker, decision := n.checkOverlap(WaitManual); decision {
+	switch blocker, decision := n.checkOverlap(WaitManual, h.stopping); decision {
 	case decisionSkip:
 		return Result{Code: CodeOverlap, Run: blocker, Text: n.skipReason()}
 	case decisionQueue:

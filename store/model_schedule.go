@@ -577,6 +577,10 @@ type Session struct {
 
 	Edition uint16 `msg:"ed,omitempty"` // the year of its process's edition, only for display; level 10
 
+	// CountsCanceled makes its handlers count toward limits and overlap policies after a cancellation
+	// or total timeout, until they are reported or exceed [StopTimeout]. It requires format level 10.
+	CountsCanceled bool `msg:"cc,omitempty"`
+
 	Opened  int64  `msg:"o"`           // ns elapsed
 	Seen    int64  `msg:"s"`           // ns elapsed of its last command
 	Acked   uint64 `msg:"a"`           // results with a lower Seq were discarded

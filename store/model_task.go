@@ -70,6 +70,8 @@ type SetDefaults struct {
 	Update *SessionUpdate `msg:"u,omitempty"`
 
 	Edition uint16 `msg:"ed,omitempty"` // see [Session]; requires format level 10
+
+	CountsCanceled bool `msg:"cc,omitempty"` // see [Session]; requires format level 10
 }
 
 // A SessionUpdate replaces the tasks of an open session, which keeps its leases.

@@ -1378,8 +1378,8 @@ func (z *SessionUpdate) Msgsize() (s int) {
 func (z *SetDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(6)
+	var zb0001Mask uint8 /* 6 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -1396,6 +1396,10 @@ func (z *SetDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Edition == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.CountsCanceled == false {
+		zb0001Len--
+		zb0001Mask |= 0x20
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1439,6 +1443,11 @@ func (z *SetDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "ed"
 			o = append(o, 0xa2, 0x65, 0x64)
 			o = msgp.AppendUint16(o, z.Edition)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "cc"
+			o = append(o, 0xa2, 0x63, 0x63)
+			o = msgp.AppendBool(o, z.CountsCanceled)
 		}
 	}
 	return
@@ -1516,6 +1525,12 @@ func (z *SetDefaults) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Edition")
 				return
 			}
+		case "cc":
+			z.CountsCanceled, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "CountsCanceled")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1540,7 +1555,7 @@ func (z *SetDefaults) Msgsize() (s int) {
 	} else {
 		s += z.Update.Msgsize()
 	}
-	s += 3 + msgp.Uint16Size
+	s += 3 + msgp.Uint16Size + 3 + msgp.BoolSize
 	return
 }
 

@@ -3,6 +3,8 @@ package store
 import (
 	"cmp"
 	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // A State is the scheduler's replicated state machine: live runs, schedules,
@@ -109,6 +111,8 @@ func (s *State) Load(img *Image) error {
 				return s.chains.load(r)
 			case unknownOutcomeSpace:
 				return s.unknownOutcomes.load(r)
+			case format.StoppingHandlerSpace:
+				return s.stopping.load(r)
 			case StreamsSpace:
 				return s.streams.load(r)
 			case TaskDefaultsSpace:

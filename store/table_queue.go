@@ -22,6 +22,7 @@ type queueTable struct {
 
 	usage     rateAndConcurrencyTable
 	resources resourceUsage
+	stopping  *stoppingTable
 	slots     uint64 // see Slots
 
 	tenantResources tenantResourceUsage
@@ -85,7 +86,7 @@ func newQueueTable(shared *stateMachineContext) *queueTable {
 		stateMachineContext: shared, usage: rateAndConcurrencyTable{stateMachineContext: shared},
 		queuesOnly: make(map[string]*queueState), unconfigured: make(map[string]*queueState),
 		byName: make(map[string]queueEntry), templates: make(map[string]bool), resources: make(resourceUsage),
-		tenantResources: make(tenantResourceUsage),
+		tenantResources: make(tenantResourceUsage), stopping: newStoppingTable(shared),
 	}
 	t.defaultTenant = t.ensure(TenantQueue(AnyTenant))
 	return t
@@ -135,10 +136,14 @@ func (t *queueTable) limits(q *queueState) *Queue {
 // The limit is ignored when the workers could not exceed it anyway. For example,
 // workers with 8 slots in total cannot exceed a limit of 10. They may then lease
 // extra runs in advance. Critical runs can use additional slots, so the limit always
-// applies to them.
+// applies to them. So may canceled handlers, whose worker may have left.
 func (t *queueTable) hasCapacity(q *queueState, priority Priority) bool {
 	limit := t.limits(q).Limit
-	return limit == 0 || q.leased-q.yielded < int(limit) || priority < Critical && t.slots+uint64(q.critical) <= uint64(limit)
+	if limit == 0 {
+		return true
+	}
+	stopping := len(t.stopping.InQueue(q.Name))
+	return q.leased-q.yielded+stopping < int(limit) || priority < Critical && t.slots+uint64(q.critical+stopping) <= uint64(limit)
 }
 
 // Slots returns the combined concurrency of all workers, excluding slots reserved
@@ -147,7 +152,11 @@ func (t *queueTable) Slots() uint64 { return t.slots }
 
 func (t *queueTable) withinConcurrency(queues queueAndTenantStates, r *Run) bool {
 	queue, priority := queues[0], r.Spec.Priority
-	return t.hasCapacity(queue, priority) && t.hasCapacity(queues[1], priority) && (queue.KeyLimit == 0 || r.Key == "" || t.usage.keyUsage(r).permits < queue.KeyLimit)
+	return t.hasCapacity(queue, priority) && t.hasCapacity(queues[1], priority) && (queue.KeyLimit == 0 || r.Key == "" || t.keyPermits(r) < int(queue.KeyLimit))
+}
+
+func (t *queueTable) keyPermits(r *Run) int {
+	return int(t.usage.keyUsage(r).permits) + len(t.stopping.WithKeyOf(r))
 }
 
 func (t *queueTable) queueUsage(q *queueState) *rateAndConcurrencyUsage {
@@ -541,10 +550,11 @@ func (q *queueState) stats() QueueStats {
 
 // KeyAtWork returns the number of runs that count against a concurrency key's limit.
 func (t *queueTable) KeyAtWork(id KeyID) int {
+	n := len(t.stopping.byLimit[id])
 	if m := t.usage.byKey.Get(id); m != nil {
-		return int(m.permits)
+		n += int(m.permits)
 	}
-	return 0
+	return n
 }
 
 // AllQueues yields the configured, active and recently used queues, in no order.

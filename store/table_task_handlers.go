@@ -20,6 +20,9 @@ func (c *SetDefaults) describesHandlers() bool {
 // namesEdition reports whether c, which may be nil, has an edition.
 func (c *SetDefaults) namesEdition() bool { return c != nil && c.Edition != 0 }
 
+// countsCanceled reports whether c, which may be nil, has CountsCanceled.
+func (c *SetDefaults) countsCanceled() bool { return c != nil && c.CountsCanceled }
+
 // describesNullable reports whether c, which may be nil, has a [HandlerInfo] with Nullable.
 func (c *SetDefaults) describesNullable() bool {
 	return c != nil && slices.ContainsFunc(c.Tasks, func(d TaskDefaults) bool { return d.Handler != nil && len(d.Handler.Nullable) > 0 })

@@ -57,7 +57,7 @@ func (t *sessionTable) registerDefaults(ses *Session, c *SetDefaults, reload boo
 	if reload {
 		replaced = t.defaults.markedDefaults(ses)
 	}
-	ses.Edition = c.Edition
+	ses.Edition, ses.CountsCanceled = c.Edition, c.CountsCanceled
 	t.defaults.register(ses, c)
 	t.recordValues(ses, replaced)
 	t.comparePlacements(ses, t.defaults.beforeCommand)

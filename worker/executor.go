@@ -278,6 +278,9 @@ func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Exec
 
 	p.slots.release(x, now.at)
 
+	if rep.Outcome == 0 && x.counted {
+		rep = stoppedReport(x.run.ID, x.fence, now)
+	}
 	switch {
 	case rep.Outcome == 0:
 		p.forgetLocked(Lease{Run: x.run.ID, Fence: x.fence})

@@ -187,7 +187,7 @@ func (p *Pool) Run(ctx context.Context) error {
 	<-p.ended
 	own.Wait()
 	p.awaitSlots()
-	p.yields.Wait() // they end with their handlers' contexts
+	p.yields.Wait() // they end with their handlers' contexts, or with p.writes
 	return p.drainErr
 }
 
@@ -307,11 +307,16 @@ func (p *Pool) Cancel(run store.RunID, fence uint64, cause error) {
 
 	now := p.now()
 	p.mu.Lock()
-	x := p.live[fence]
-	if x == nil || x.run.ID != run || x.state == stateDone {
+	x, counted := p.live[fence], p.awaitsReport(cause)
+	unknown := x == nil || x.run.ID != run
+	if unknown && counted && p.state != closed {
+		p.reporter.sendLocked(stoppedReport(run, fence, now))
+	}
+	if unknown || x.state == stateDone {
 		p.mu.Unlock()
 		return
 	}
+	x.counted = x.counted || counted
 
 	if x.state != stateRunning {
 		p.dropLocked(x, unstarted(cause), now)

@@ -3,6 +3,8 @@ package worker
 import (
 	"context"
 	"sync"
+
+	"github.com/escapement-go/scheduler/internal/edition"
 )
 
 // A releasedConcurrencyPermit tracks a waiting handler that has temporarily stopped
@@ -86,12 +88,15 @@ func (p *Pool) yieldPermitLocked(x *Execution) {
 	last, l := x.permit, &releasedConcurrencyPermit{back: make(chan struct{}), over: make(chan struct{})}
 	x.permit = l
 
-	p.yields.Go(func() { // ends with the handler's context at the latest; awaited by Run
-		defer close(l.over)
+	p.yields.Go(func() { // ends with the wait or the pool at the latest; awaited by Run
 		if last != nil {
 			<-last.over // another goroutine of the handler is still resuming
 		}
 		l.err = p.cfg.Yield((*handlerContext)(x), x.run, l.back)
+		close(l.over)
+		if l.err != nil && p.edition.Has(edition.CanceledHandlersCount) {
+			p.yieldCanceled(x, l.back)
+		}
 	})
 }
 

@@ -35,6 +35,7 @@ func (d *Dispatcher) apply(st *store.State, b *store.Batch, results []store.Resu
 	for i := range events {
 		d.handleEvent(st, &events[i], now)
 	}
+	d.followStopping(st, stoppingIn(st).Changed())
 	d.followAdmissions(st, now)
 	d.tracker.assign()
 	d.tracker.claims.next = now.elapsed // the entry may have opened a claimant's gates

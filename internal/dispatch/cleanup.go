@@ -10,7 +10,7 @@ import (
 )
 
 // followRevoked limits how long the leader waits for canceled handlers to stop. A
-// workflow's cleanup steps wait until the worker reports that such a handler returned.
+// workflow's cleanup steps, and runs that need such a handler's permit, wait for its report.
 // A lost worker never reports, so each worker with such handlers gets a deadline. If
 // the worker is disconnected at its deadline, [leaseTracker.endRevoked] ends the wait.
 func (r *leaseTracker) followRevoked(st *store.State, elapsed int64) {

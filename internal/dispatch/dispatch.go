@@ -167,6 +167,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 		}
 	}
 	d.tracker.keepAges(leases, victims)
+	d.followStopping(st, stoppingIn(st).All())
 	d.tracker.followRevoked(st, now.elapsed)
 
 	// Leases applied between terms were never delivered.

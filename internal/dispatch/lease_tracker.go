@@ -35,6 +35,7 @@ type leaseTracker struct {
 
 	revoked  map[uint64]int64                     // by session: ns elapsed at which its revoked leases end unless its worker is attached
 	heldKeys map[store.RunID]*concurrencyKeyUsage // see [store.Run.HoldsKey]
+	stopping stoppingPermits
 
 	resuming      map[store.RunID]*resumeReservation
 	limitsChanged bool // resuming may be incomplete
@@ -84,6 +85,7 @@ func (r *leaseTracker) reset() {
 	r.leases, r.victims = make(map[store.RunID]leaseState), make(map[store.RunID]*preemptionVictim)
 	r.took = make(map[string]time.Duration)
 	r.heldKeys = make(map[store.RunID]*concurrencyKeyUsage)
+	r.stopping = stoppingPermits{byFence: make(map[uint64]leaseState)}
 	r.resuming, r.limitsChanged = make(map[store.RunID]*resumeReservation), true
 	r.redeliver = make(map[uint64]bool)
 	r.dead = make(map[uint64]bool)
@@ -244,7 +246,7 @@ func (r *leaseTracker) attach(w *workerState) {
 			w.count(&l, +1)
 		}
 	}
-	if w.held > 0 {
+	if w.held > 0 || r.stopping.hasSession(w.session) {
 		r.redeliver[w.session] = true
 	}
 	r.workers[w.session] = w
@@ -349,6 +351,7 @@ func (r *leaseTracker) assignHeld(st *store.State, session uint64) {
 		slices.SortFunc(grants, func(a, b LeaseGrant) int { return cmp.Compare(a.Run.Fence, b.Run.Fence) })
 	}
 	r.deliver(w, grants, false)
+	repeatCancellations(st, w)
 }
 
 // resendToSite delivers a site's run again, so that the site sees a request to cancel it.
@@ -702,6 +705,7 @@ func (r *leaseTracker) next(now clockReading, sleep int64) int64 {
 	}
 	sleep = r.nextResuming(now.elapsed, sleep)
 	sleep = r.losses.sleep(now.elapsed, sleep)
+	sleep = r.stopping.sleep(now.elapsed, sleep)
 	for _, o := range r.orphans {
 		sleep = min(sleep, o.due-now.elapsed)
 	}

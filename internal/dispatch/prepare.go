@@ -56,6 +56,7 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 	d.quarantines.acquit(e, d.index.workers)
 	d.tracker.endOrphans(e)
 	d.tracker.endRevoked(e)
+	d.tracker.stopping.expire(e)
 	d.tracker.failLost(e)
 	d.updateThrottle(e)
 	d.timers.decide(e)

@@ -32,7 +32,7 @@ func (d *Dispatcher) BlockedTicks() []QuotaBlockedSchedule {
 func (a *timerQueue) deferOverQuota(e *logEntryBuilder, sc *store.Schedule) bool {
 	queue, blocked := e.st.BlockingQuota(sc, store.Moment{Wall: e.wall, Elapsed: e.elapsed})
 	if blocked {
-		a.armWait(sc, e.elapsed+quotaPollInterval+releaseAhead-gather)
+		a.armWait(e.st, sc, e.elapsed+quotaPollInterval+releaseAhead-gather)
 		a.overQuota[sc.Number] = QuotaBlockedSchedule{sc.ID, e.st.Bounds(queue)}
 	}
 	return blocked

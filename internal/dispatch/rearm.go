@@ -185,7 +185,7 @@ func (a *timerQueue) calendarSet(st *store.State, name string) {
 		if a.triggers.forget(sc.Number) { // timers that fired while it failed to compile are gone
 			a.disarm(sc.Number)
 			a.armTick(st, sc)
-			a.armWait(sc, st.Meta().Elapsed)
+			a.armWait(st, sc, st.Meta().Elapsed)
 		}
 		a.queries.invalidate(sc.Number)
 		a.recompute(sc)

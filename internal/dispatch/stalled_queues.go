@@ -111,7 +111,8 @@ func (l *runStartCandidate) shouldStart(st *store.State, proposed permitCounts) 
 	}
 	return !slices.ContainsFunc([]*limitState{&l.queue.limitState, &l.tenant.limitState}, func(q *limitState) bool {
 		stats := st.Queue(q.Name)
-		return freePermits(q.Limit, stats.Leased-stats.Yielded+proposed[&q.rateAndConcurrencyUsage]+q.reservedPermits) == 0
+		held := stats.Leased - stats.Yielded + len(stoppingIn(st).InQueue(q.Name))
+		return freePermits(q.Limit, held+proposed[&q.rateAndConcurrencyUsage]+q.reservedPermits) == 0
 	})
 }
 

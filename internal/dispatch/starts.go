@@ -7,11 +7,16 @@ import (
 // maxStarts limits how many of a schedule's queued ticks one command turns into runs.
 const maxStarts = 16
 
+// mayStart reports whether the overlap policy of sc lets a run start from its backlog.
+func mayStart(st *store.State, sc *store.Schedule) bool {
+	return sc.Room() > 0 && len(stoppingIn(st).BlockingSchedule(sc)) == 0
+}
+
 // armWait sets a timer for starting the next run in schedule sc's backlog, or clears the
 // timer if no run may start now. elapsed is the current monotonic time, in ns.
-func (a *timerQueue) armWait(sc *store.Schedule, elapsed int64) {
+func (a *timerQueue) armWait(st *store.State, sc *store.Schedule, elapsed int64) {
 	at, armed := a.waits[sc.Number]
-	if sc.Room() == 0 {
+	if !mayStart(st, sc) {
 		if armed {
 			a.disarmWait(sc.Number)
 		}
@@ -44,7 +49,7 @@ func (a *timerQueue) freed(st *store.State, r *store.Run) {
 		return
 	}
 	if sc := st.Schedule(r.More.Schedule); sc != nil && len(sc.Waiting) > 0 {
-		a.armWait(sc, st.Meta().Elapsed)
+		a.armWait(st, sc, st.Meta().Elapsed)
 	}
 }
 
@@ -59,7 +64,7 @@ func (a *timerQueue) start(e *logEntryBuilder, number uint64, due int64) {
 	delete(a.overQuota, number)
 
 	sc := numberedSchedule(e.st, number)
-	if sc == nil || sc.Room() == 0 {
+	if sc == nil || !mayStart(e.st, sc) {
 		return
 	}
 
@@ -67,7 +72,7 @@ func (a *timerQueue) start(e *logEntryBuilder, number uint64, due int64) {
 		return // the tick goes first, and applying it rearms this timer
 	}
 	if sc.Waiting[0].At > e.elapsed { // an earlier start has moved its time
-		a.armWait(sc, e.elapsed)
+		a.armWait(e.st, sc, e.elapsed)
 		return
 	}
 
@@ -167,5 +172,5 @@ func (a *timerQueue) startRejected(st *store.State, c *store.StartCommand, res *
 		a.cfg.Logger.Error("cannot start the schedule's queued runs: the store rejected the start command as invalid", keySchedule, sc.ID)
 		return
 	}
-	a.armWait(sc, st.Meta().Elapsed)
+	a.armWait(st, sc, st.Meta().Elapsed)
 }

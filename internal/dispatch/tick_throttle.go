@@ -167,7 +167,7 @@ func (a *timerQueue) admitTick(e *logEntryBuilder, sc *store.Schedule) bool {
 	// The evaluation of a custom trigger would count the delay as an outage. Declared
 	// schedules are few, and never wait behind those of customers; see [lane].
 	t := &a.throttle
-	if !t.short || sc.Declared != 0 || mayQueue(sc) || a.triggers.isCustom(sc) {
+	if !t.short || sc.Declared != 0 || mayQueue(e.st, sc) || a.triggers.isCustom(sc) {
 		return true
 	}
 

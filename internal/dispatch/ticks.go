@@ -57,7 +57,7 @@ func (a *timerQueue) changeLane(st *store.State, sc *store.Schedule) {
 func (a *timerQueue) armAll(st *store.State, elapsed int64) {
 	for sc := range st.Awake() {
 		a.armTick(st, sc)
-		a.armWait(sc, elapsed)
+		a.armWait(st, sc, elapsed)
 	}
 	for t := range st.Armed() {
 		a.setTick(st, t)
@@ -84,7 +84,7 @@ func (a *timerQueue) tick(e *logEntryBuilder, number uint64, due int64) {
 	}
 
 	clock := sc.Trigger.TickClock()
-	if due > e.on(clock) && mayQueue(sc) {
+	if due > e.on(clock) && mayQueue(e.st, sc) {
 		// The previous run may still finish in time, so do not decide early.
 		a.held = append(a.held, deferredTick{clock, due, sc.ID})
 		return
@@ -95,9 +95,9 @@ func (a *timerQueue) tick(e *logEntryBuilder, number uint64, due int64) {
 }
 
 // mayQueue reports whether the next tick of sc may have to yield to a run or to earlier ticks.
-func mayQueue(sc *store.Schedule) bool {
+func mayQueue(st *store.State, sc *store.Schedule) bool {
 	catchesUp := len(sc.Waiting) > 0 && sc.Waiting[0].Kind == store.WaitMissed && sc.Pace == 0
-	return sc.Contended() || catchesUp && sc.Overlap == store.OverlapQueue
+	return sc.Contended() || catchesUp && sc.Overlap == store.OverlapQueue || len(stoppingIn(st).BlockingSchedule(sc)) > 0
 }
 
 func (a *timerQueue) decideHeld(e *logEntryBuilder) {
@@ -210,7 +210,7 @@ func (a *timerQueue) propose(e *logEntryBuilder, sc *store.Schedule, spec *store
 		a.triggers.forget(sc.Number)
 	}
 
-	if t.Nominal != 0 && !mayQueue(sc) {
+	if t.Nominal != 0 && !mayQueue(e.st, sc) {
 		e.fresh = append(e.fresh, uncommittedRun{t.Run, spec, spec.KeyID(spec.Key), sc.Trigger.TickClock(), t.Nominal + t.Delay, tickLine})
 	}
 }
@@ -249,5 +249,5 @@ func (a *timerQueue) tickRejected(st *store.State, t *store.TickCommand, res *st
 func (a *timerQueue) armAgain(st *store.State, sc *store.Schedule) {
 	a.schedules.arm(sc.Number, 0)
 	a.armTick(st, sc)
-	a.armWait(sc, st.Meta().Elapsed) // it may have deferred to the tick
+	a.armWait(st, sc, st.Meta().Elapsed) // it may have deferred to the tick
 }

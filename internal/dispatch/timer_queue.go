@@ -151,6 +151,7 @@ func (a *timerQueue) arm(st *store.State, r *store.Run, now clockReading) {
 	case a.inDoubt(r):
 	case r.Due == store.Never: // a later event releases it
 	case st.AwaitsTurn(r): // see followAdmissions
+	case r.Spec.Exclusive && len(stoppingIn(st).BlockingRetry(r)) > 0: // a later event releases it
 	case r.Due-now.on(r.Clock) <= releaseAhead:
 		a.ready.push(r, now)
 	default:
@@ -358,7 +359,7 @@ func (a *timerQueue) scheduleSet(st *store.State, e *store.Event) {
 	}
 	a.changeLane(st, sc)
 	a.armTick(st, sc)
-	a.armWait(sc, st.Meta().Elapsed)
+	a.armWait(st, sc, st.Meta().Elapsed)
 
 	if sc.Pause.To == st.Meta().Wall && sc.Trigger.TickClock() == store.Wall {
 		a.toRecompute = append(a.toRecompute, sc.Number) // the clock may have stepped back during the pause

@@ -44,6 +44,9 @@ const (
 
 	// RetriedForbidden retries an HTTP task's 403 response if it has a Retry-After header.
 	RetriedForbidden
+	// CanceledHandlersCount makes the handler of a canceled or timed-out run count toward limits
+	// and overlap policies until it returns.
+	CanceledHandlersCount
 
 	ruleCount
 )
@@ -60,6 +63,7 @@ var introduced = [ruleCount]Edition{
 	RegisteredOptions:         2027,
 	ContextCauses:             2027,
 	RetriedForbidden:          2027,
+	CanceledHandlersCount:     2027,
 }
 
 // An Edition is a frozen set of rules, named by a year.

@@ -290,6 +290,13 @@ const NullableFields Gate = 8
 // were no editions.
 const SessionEditions Gate = 10
 
+// StoppingHandlers lets a session ask that its canceled handlers count toward limits and overlap
+// policies until they return. Before, they stopped counting with their leases.
+const StoppingHandlers Gate = 10
+
+// StoppingHandlerSpace is the record namespace of those handlers.
+const StoppingHandlerSpace = "\x01stopping-handlers"
+
 // ReplayStartsOver counts how often a workflow's replay has started over. Before, a replay that
 // had lost the recorded order always continued.
 const ReplayStartsOver Gate = 8

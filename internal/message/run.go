@@ -95,6 +95,7 @@ const (
 	ParentPausedOnFailure  = "parent run %v failed and is paused before its cleanup"
 	ChildPausedOnFailure   = "child workflow %q (%v) failed and is paused before its cleanup"
 	NextInSchedule         = "run is next in its schedule and about to start"
+	HandlerStopping        = "run %v was canceled or timed out, but its handler has not returned"
 	BehindScheduleRun      = "waiting for run %v of the same schedule to finish"
 	PermitReleased         = "handler is waiting, so it does not count against concurrency limits in queue %q"
 	ResumeAwaitsQueue      = "waiting to resume: queue %q is at its concurrency limit of %d (%d running)"

@@ -131,6 +131,9 @@ func (r *RunService) explainWait(e *RunStateExplanation) {
 
 func (r *RunService) explainPending(ctx context.Context, e *RunStateExplanation) error {
 	run := e.Run
+	if r.explainStoppingOverlap(e) {
+		return nil
+	}
 	if reason := r.overlapReason(run); reason != "" {
 		e.setBlocked("overlap", reason)
 		return nil
@@ -151,6 +154,8 @@ func (r *RunService) explainPending(ctx context.Context, e *RunStateExplanation)
 			r.explainDue(g, run)
 		case g.Name == "handler", g.Name == "labels":
 			g.Reason = cmp.Or(r.silentSitesReason(ctx, run), g.Reason)
+		default:
+			r.nameStoppingHandler(g, run)
 		}
 	}
 	firstUnmet := slices.IndexFunc(e.Gates, func(g dispatch.RunStartCheckResult) bool { return !g.Open })
@@ -401,6 +406,7 @@ func (r *RunService) yieldReason(id store.RunID) (gate, reason string) {
 			}
 		case store.PlaceResuming:
 			gate, reason = resumeReason(st, run, &q)
+			reason += stoppingNote(stoppingAt(st, gate, run))
 		case store.PlaceHeld:
 		}
 	})
@@ -413,13 +419,15 @@ func (r *RunService) yieldReason(id store.RunID) (gate, reason string) {
 func resumeReason(st *store.State, run *store.Run, q *store.QueueStats) (gate, reason string) {
 	t := st.Queue(store.TenantQueue(run.Spec.Tenant))
 	limit := st.Bounds(t.Name).Limit
+	inQueue := q.Leased - q.Yielded + len(stoppingAt(st, "queue_limit", run))
+	ofTenant := t.Leased - t.Yielded + len(stoppingAt(st, "tenant_limit", run))
 	switch {
-	case q.Limit > 0 && q.Leased-q.Yielded >= int(q.Limit):
+	case q.Limit > 0 && inQueue >= int(q.Limit):
 		return "queue_limit", fmt.Sprintf("; "+message.ResumeAwaitsQueue,
-			q.Name, q.Limit, q.Leased-q.Yielded)
-	case limit > 0 && t.Leased-t.Yielded >= int(limit):
+			q.Name, q.Limit, inQueue)
+	case limit > 0 && ofTenant >= int(limit):
 		return "tenant_limit", fmt.Sprintf("; "+message.ResumeAwaitsTenant,
-			run.Spec.Tenant, limit, t.Leased-t.Yielded)
+			run.Spec.Tenant, limit, ofTenant)
 	case run.Key != "":
 		return "key_limit", fmt.Sprintf("; "+message.ResumeAwaitsKey, run.Key, q.Name)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/internal/timeskip"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -97,6 +98,9 @@ func (p *concurrencyPermitTracker) yield(ctx context.Context, rep *replica.Repli
 		permit, limited, held := permitState(rep, r)
 		var timerC <-chan time.Time // nil if no timer is needed
 		switch untilLongWait := longWait - clock.Since(started); {
+		case !held && !resuming && isStopping(rep, r) && ctx.Err() == nil:
+			commitYield(ctx, rep, store.Yield{Run: r.ID, Fence: r.Fence}) // releases its permit for good
+			return worker.ErrLeaseLost
 		case !held:
 			return worker.ErrLeaseLost
 		case resuming && permit == store.PlaceHeld:
@@ -143,6 +147,12 @@ func permitState(r *replica.Replica, run *store.Run) (permit store.RunPlace, lim
 		}
 	})
 	return permit, limited, held
+}
+
+// isStopping reports whether the attempt of run keeps its permit although it was canceled.
+func isStopping(r *replica.Replica, run *store.Run) (stopping bool) {
+	r.View(func(st *store.State) { stopping = storeops.Table.Stopping(st).Has(run.Fence) })
+	return stopping
 }
 
 func isLimited(st *store.State, r *store.Run) bool {

@@ -53,7 +53,7 @@ func (c *Config) SetDefaults() *store.SetDefaults {
 	if len(c.Defaults) == 0 && c.Edition == edition.None {
 		return nil
 	}
-	set := &store.SetDefaults{Started: true, Edition: uint16(c.Edition)}
+	set := &store.SetDefaults{Started: true, Edition: uint16(c.Edition), CountsCanceled: c.Edition.Has(edition.CanceledHandlersCount)}
 	for _, task := range slices.Sorted(maps.Keys(c.Defaults)) {
 		set.Tasks = append(set.Tasks, *c.Defaults[task])
 	}

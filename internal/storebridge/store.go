@@ -33,6 +33,9 @@ type StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQu
 	// WithUnreceived yields, in no order, the unfinished workflows with an Unreceived failure.
 	WithUnreceived func(st *State) iter.Seq[*Run]
 
+	// Stopping returns the canceled handlers that still count toward limits.
+	Stopping func(st *State) StoppingHandlers[Run, Schedule]
+
 	// NextTakeover returns the elapsed time at which another release's defaults next replace those of
 	// a task, as after a rollback, or 0. Unstarted runs get them with the first log entry from then on.
 	NextTakeover func(st *State) int64

@@ -369,6 +369,7 @@ func (g *Generator) setDefaults(s *store.State) store.Command {
 	if s.Meta().Index%3 == 0 && format.SessionEditions.Open(s) {
 		set.Edition = 2027
 	}
+	set.CountsCanceled = s.Meta().Index%4 != 0 && format.StoppingHandlers.Open(s)
 	if g.oneIn(2) {
 		set.Session = g.pickSession()
 		if spec.AtMostOnce {

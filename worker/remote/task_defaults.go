@@ -138,7 +138,7 @@ func (s *service) readDefaults(asJSON map[string]string, records []byte, handled
 	if err != nil {
 		return nil, err
 	}
-	set := &store.SetDefaults{Tasks: sent.Tasks, Edition: sent.Edition}
+	set := &store.SetDefaults{Tasks: sent.Tasks, Edition: sent.Edition, CountsCanceled: sent.CountsCanceled}
 	size := 0 // of the options so far, which can be far larger than their JSON
 	for _, task := range slices.Sorted(maps.Keys(asJSON)) {
 		opts, err := parseRunOptions(asJSON[task], runspec.OnTask)

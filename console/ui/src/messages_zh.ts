@@ -114,6 +114,7 @@ export const messagesZh: Record<MessageID, string> = {
   RescheduleTooLate: '运行会在新的到期时间之前过期或超时',
   RescheduleQueue: '防抖运行和已开始的工作流不能更换队列',
   DebounceKeyInUse: '同一防抖键还有未结束的运行',
+  HandlerStopping: '运行 {a} 已取消或超时，但其处理函数尚未返回',
   BehindScheduleRun: '排队等待：同一计划的运行 {a} 尚未结束',
   PermitReleased: '处理函数正在等待，不计入队列 {a} 的并发数',
   ResumeAwaitsQueue: '等待恢复：队列 {a} 已达并发上限 {b}（{c} 个运行中）',

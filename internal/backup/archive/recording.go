@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/frames"
@@ -131,8 +132,8 @@ func (e *errorTrackingReader) Read(b []byte) (int, error) {
 }
 
 // redactSnapshot wraps a state snapshot so that personal data is redacted as it is read.
-// It omits replicated documents and the audit log, but keeps circuit breaker state and
-// task defaults.
+// It omits replicated documents and the audit log, but keeps circuit breaker state,
+// canceled handlers and task defaults.
 func (rd *redactor) redactSnapshot(img *store.Image) *store.Image {
 	c := *img
 	storeops.Table.SetScheduleScan(&c, nil)
@@ -145,6 +146,14 @@ func (rd *redactor) redactSnapshot(img *store.Image) *store.Image {
 			switch r.Space {
 			case store.KeyBreakerSpace:
 				return yield(&store.Record{Space: r.Space, Key: rd.redactString(r.Key, keepPrefix), Data: r.Data})
+			case format.StoppingHandlerSpace:
+				handler := new(store.Run)
+				if _, err := handler.UnmarshalMsg(r.Data); err != nil {
+					return err
+				}
+				rd.redact(handler)
+				data, err := handler.MarshalMsg(nil)
+				return errors.Join(err, yield(&store.Record{Space: r.Space, Key: r.Key, Data: data}))
 			case store.TaskDefaultsSpace:
 				versions := new(store.TaskVersions)
 				if _, err := versions.UnmarshalMsg(r.Data); err != nil {

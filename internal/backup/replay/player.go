@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -144,6 +145,7 @@ func (p *TracePlayer) Play(target SimulatedScheduler, check func(*store.State) e
 			return err
 		}
 		calls, idle = calls[due:], !applied
+		target.View(p.returnStopping)
 		target.View(func(st *store.State) { err = check(st) })
 		if err != nil {
 			return err
@@ -308,10 +310,21 @@ func (w *simulatedWorker) Cancel(r *store.Run, fence uint64) {
 
 	// A canceled run may be waiting for its handler to return.
 	if !r.State.Final() && r.Becomes().Final() {
-		stopped := &store.Complete{Session: w.session, Reports: []store.Report{{Run: r.ID, Fence: fence, Outcome: store.OutcomeCanceled}}}
-		p.added++
-		heap.Push(&p.actions, &scheduledWorkerCommand{at: p.now, number: p.added, command: store.Command{Kind: store.KindComplete, Complete: stopped}})
+		p.reportStopped(store.RevokedLease{Run: r.ID, Fence: fence, Session: w.session})
 	}
+}
+
+// returnStopping makes the canceled handlers that count toward limits return at once.
+func (p *TracePlayer) returnStopping(st *store.State) {
+	for _, h := range storeops.Table.Stopping(st).All() {
+		p.reportStopped(store.RevokedLease{Run: h.ID, Fence: h.Fence, Session: h.Session})
+	}
+}
+
+func (p *TracePlayer) reportStopped(l store.RevokedLease) {
+	stopped := &store.Complete{Session: l.Session, Reports: []store.Report{{Run: l.Run, Fence: l.Fence, Outcome: store.OutcomeCanceled}}}
+	p.added++
+	heap.Push(&p.actions, &scheduledWorkerCommand{at: p.now, number: p.added, command: store.Command{Kind: store.KindComplete, Complete: stopped}})
 }
 
 // Preempt implements [dispatch.Worker]. The trace already determines when attempts end.

@@ -251,7 +251,7 @@ func (r *Replica) StorableDefaults(ctx context.Context, c *store.SetDefaults) *s
 	}
 
 	plain := *c
-	plain.Edition = 0 // its gate is the last to open
+	plain.Edition, plain.CountsCanceled = 0, false // their gates are the last to open
 	plain.Tasks = slices.Clone(c.Tasks)
 	for i := range plain.Tasks {
 		d := &plain.Tasks[i]
@@ -286,6 +286,7 @@ func (r *Replica) ClosedDefaultsGates(ctx context.Context, c *store.SetDefaults)
 	check(format.NullableFields, anyTask(func(d store.TaskDefaults) bool { return d.Handler != nil && len(d.Handler.Nullable) > 0 }))
 	check(format.LiftedAttempts, anyTask(func(d store.TaskDefaults) bool { return d.ChosenAttempts }))
 	check(format.SessionEditions, c.Edition != 0)
+	check(format.StoppingHandlers, c.CountsCanceled)
 	return closed
 }
 

@@ -103,6 +103,8 @@ func (r *TickReader) explainQueueDelay() string {
 		return fmt.Sprintf(": "+message.CatchUpAtLimit, len(sc.Live), store.MaxMadeUp-1)
 	case sc.Room() == 0:
 		return fmt.Sprintf(": "+message.RunUnfinished, sc.Live[0])
+	case !r.Stopping.IsZero():
+		return fmt.Sprintf(": "+message.HandlerStopping, r.Stopping)
 	case next > 0 && first.Pace > 0:
 		return fmt.Sprintf(": "+message.CatchUpPaced, time.Duration(first.Pace), next)
 	case next > 0:

@@ -20,6 +20,8 @@ type TickReader struct {
 	Wall, Elapsed int64 // clock readings when the reader was created
 	OverQuota     bool  // MaxWaiting blocks the first queued tick
 
+	Stopping store.RunID // a canceled run whose handler blocks the queued ticks, if any
+
 	// Stored yields a tick history's on-disk rows that overlap [from, to), in order.
 	Stored func(ledger uint64, from, to int64) iter.Seq2[*store.Tick, error]
 	// Unflushed rows override stored rows with the same key.

@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/ledger"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -89,6 +90,10 @@ func (r *Reconciler) Ledger(ctx context.Context, id string) (*ledger.TickReader,
 		if reader.Schedule = findWithDeleted(st, id); reader.Schedule != nil {
 			env = r.node.Triggers.Env(st.Calendar, reader.Schedule, r.node.Triggers.Query(ctx))
 			_, reader.OverQuota = st.BlockingQuota(reader.Schedule, store.Moment{Wall: st.Meta().Wall, Elapsed: st.Meta().Elapsed})
+			reader.Stopping = store.RunID{}
+			if handlers := storeops.Table.Stopping(st).BlockingSchedule(reader.Schedule); len(handlers) > 0 {
+				reader.Stopping = handlers[0].ID
+			}
 		}
 	}
 

@@ -122,7 +122,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/backup/crypt"},
 		{Path: "internal/backup/parts", May: []string{"store"}},
 		{Path: "internal/throttle"},
-		{Path: "internal/backup/replay", May: []string{"store", "internal/dispatch"}},
+		{Path: "internal/backup/replay", May: []string{"store", "internal/dispatch", "internal/storebridge/..."}},
 		{Path: "internal/runlog", May: []string{"store", "internal/fastjson"}},
 		{Path: "internal/site/forward"},
 		{Path: "internal/site/sitestatus", May: []string{"store"}},

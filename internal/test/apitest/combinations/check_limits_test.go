@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // A scope is a set of runs that share a limit.
@@ -52,10 +53,41 @@ func (w *world) checkClaims(checker, what string, claims []claim, scopeOf func(*
 	}
 }
 
+// countedUntil returns until when x certainly counted toward limits and overlap policies. With the
+// edition, a handler that is canceled outside of a wait does so until it returns or waits.
+func (w *world) countedUntil(x *execution) instant {
+	owned := w.ownedUntil(x)
+	timedOut := errors.Is(x.cause, scheduler.ErrTimeout) && x.call.opts.duration("heartbeat_timeout") == 0 // or it may be abandoned
+	canceled := owned == x.stopAt && (timedOut || errors.Is(x.cause, scheduler.ErrCanceled))
+	if !canceled || !x.process.edition || x.delegated() || w.disturbed(span{x.from, x.to}) {
+		return owned
+	}
+	for _, s := range x.busy {
+		if s.from+slack < x.stopAt && x.stopAt < s.to {
+			return min(s.to, x.stopAt+store.StopTimeout)
+		}
+	}
+	return owned
+}
+
+// stopping returns the number of canceled handlers that may still count toward a limit.
+func (w *world) stopping(inScope func(*run) bool) (n int) {
+	for _, x := range w.executions {
+		if x.process.edition && x.to == never && (x.stopAt != never || x.batch != nil) && inScope(x.run) {
+			n++
+		}
+	}
+	return n
+}
+
 func (w *world) busyClaims() (claims []claim) {
 	for _, x := range w.executions {
 		for _, s := range x.busy {
-			claims = append(claims, claim{span{s.from, min(s.to, w.ownedUntil(x))}, x})
+			until := w.ownedUntil(x)
+			if s.from < until {
+				until = w.countedUntil(x)
+			}
+			claims = append(claims, claim{span{s.from, min(s.to, until)}, x})
 		}
 	}
 	return claims
@@ -70,9 +102,9 @@ func (w *world) checkLimits() {
 }
 
 // activeClaims returns the periods in which runs other than steps were certainly active.
-func (w *world) activeClaims() (claims []claim) {
+func (w *world) activeClaims(until func(*execution) instant) (claims []claim) {
 	for _, l := range w.lives() {
-		end := w.ownedUntil(l.last())
+		end := until(l.last())
 		if l.final && l.began == nil && l.run.last.State == scheduler.Succeeded {
 			end = max(end, instantOf(l.run.last.Finished)) // with its cleanup
 		}
@@ -90,7 +122,7 @@ func (w *world) admitted(x *execution) bool {
 }
 
 func (w *world) checkActive() {
-	claims := w.activeClaims()
+	claims := w.activeClaims(w.ownedUntil)
 	entering := func(scopeOf func(*execution) (scope, bool)) func(*execution) (scope, bool) {
 		return func(x *execution) (scope, bool) {
 			in, ok := scopeOf(x)

@@ -164,13 +164,13 @@ func (w *world) justified(g scheduler.Gate, v scheduler.Run, live []*run) bool {
 			return p.to == never && (p.run != nil || p.queue == v.Queue || p.tenant == v.Tenant)
 		})
 	case "queue_limit":
-		return reaches(count(inQueue, permittedOrReserving), q.Limit)
+		return reaches(count(inQueue, permittedOrReserving)+w.stopping(inQueue), q.Limit)
 	case "tenant_limit":
-		return reaches(count(ofTenant, permittedOrReserving), t.Limit)
+		return reaches(count(ofTenant, permittedOrReserving)+w.stopping(ofTenant), t.Limit)
 	case "tenant_resources":
 		return t.MaxUses != "" && count(ofTenant, (*run).usesResources) > 0
 	case "key_limit":
-		return reaches(count(hasKey, func(r *run) bool { return permitted(r) || r.mayBeCleaningUp() }), q.KeyLimit)
+		return reaches(count(hasKey, func(r *run) bool { return permitted(r) || r.mayBeCleaningUp() })+w.stopping(hasKey), q.KeyLimit)
 	case "queue_active":
 		return reaches(count(inQueue, w.mayBeActive), q.MaxActive)
 	case "key_active":
@@ -180,7 +180,7 @@ func (w *world) justified(g scheduler.Gate, v scheduler.Run, live []*run) bool {
 	case "debounce":
 		return count(func(r *run) bool { return r.last.DebounceKey == v.DebounceKey }) > 0
 	case "overlap":
-		return count(func(r *run) bool { return r.last.Schedule == v.Schedule }) > 0
+		return count(func(r *run) bool { return r.last.Schedule == v.Schedule })+w.stopping(func(r *run) bool { return r.id == g.By }) > 0
 	case "queue_rate":
 		return timed && q.Rate.N > 0
 	case "key_rate":

@@ -368,7 +368,7 @@ func (w *world) checkStrictRetries() {
 
 // checkOverlap checks that the runs of a schedule do not execute together unless it allows that.
 func (w *world) checkOverlap() {
-	w.checkClaims("overlap", "the limit of a schedule", w.activeClaims(), func(x *execution) (scope, bool) {
+	w.checkClaims("overlap", "the limit of a schedule", w.activeClaims(w.countedUntil), func(x *execution) (scope, bool) {
 		return scope{key: x.view.Schedule}, slices.ContainsFunc(w.schedules, func(s schedule) bool { return s.id == x.view.Schedule && s.overlap != scheduler.OverlapAllow })
 	}, func(*settings, scope) int { return 1 })
 }

@@ -56,6 +56,7 @@ type world struct {
 type process struct {
 	*host
 	release  *release
+	edition  bool
 	node     *scheduler.Scheduler // nil for a remote worker
 	endpoint *sim.Host
 	stop     func(drain time.Duration) error
@@ -246,7 +247,9 @@ func (w *world) newProcess(h *host) (*process, []scheduler.Option) {
 	for _, name := range h.extras {
 		opts = append(opts, extraOptions[name].option(w))
 	}
-	return p, append(opts, h.editionOptions(w.generation)...)
+	edition := h.editionOptions(w.generation)
+	p.edition = len(edition) > 0
+	return p, append(opts, edition...)
 }
 
 func (r *release) queueOptions() (opts []scheduler.Option) {
