@@ -16,6 +16,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -58,8 +59,8 @@ func TestCall_FastPathMatchesGeneralPath(t *testing.T) {
 			general = append(general, general[from].With(append(slices.Clip(opts), timeout)...))
 		}
 
-		got, gotErr := internals.Calls(t.Context(), nil, fast, maxPayload, false)
-		want, wantErr := internals.Calls(t.Context(), nil, general, maxPayload, false)
+		got, gotErr := internals.Calls(t.Context(), nil, edition.None, fast, maxPayload, false)
+		want, wantErr := internals.Calls(t.Context(), nil, edition.None, general, maxPayload, false)
 		if fmt.Sprint(gotErr) != fmt.Sprint(wantErr) {
 			t.Fatalf("seed %d: got error %v, want %v", seed, gotErr, wantErr)
 		}
@@ -77,7 +78,7 @@ func TestCall_FastPathMatchesGeneralPath(t *testing.T) {
 
 func TestTask_KeepsNoTenant(t *testing.T) {
 	task := scheduler.NewJob[int]("mail")
-	e, err := internals.Calls(t.Context(), nil, []scheduler.Call{task.With(1, scheduler.ForTenant("acme"))}, 100, false)
+	e, err := internals.Calls(t.Context(), nil, edition.None, []scheduler.Call{task.With(1, scheduler.ForTenant("acme"))}, 100, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +95,7 @@ func TestCall_CopiesItsTenant(t *testing.T) {
 	call := scheduler.NewJob[int]("mail").With(1, scheduler.ForTenant(unsafe.String(&buf[0], len(buf))))
 	copy(buf, "next")
 
-	e, err := internals.Calls(t.Context(), nil, []scheduler.Call{call}, 100, false)
+	e, err := internals.Calls(t.Context(), nil, edition.None, []scheduler.Call{call}, 100, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +113,7 @@ func TestCall_StoresNoEarlierEncoding(t *testing.T) {
 	}
 	call := internals.Call(decoded, new(store.NewRun))
 
-	e, err := internals.Calls(t.Context(), nil, []scheduler.Call{call, call.With(scheduler.ForTenant("globex"))}, 100, false)
+	e, err := internals.Calls(t.Context(), nil, edition.None, []scheduler.Call{call, call.With(scheduler.ForTenant("globex"))}, 100, false)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,13 +4,14 @@ import (
 	"testing"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // The relay's node applies the registered defaults, so a row must record that they are due.
 func TestRow_KeepsTaskByName(t *testing.T) {
 	call := scheduler.NewJob[int]("pay").With(1, scheduler.InQueue(scheduler.DefaultQueue))
-	written, err := root.Calls(t.Context(), nil, []scheduler.Call{call}, maxPayload, true)
+	written, err := root.Calls(t.Context(), nil, edition.None, []scheduler.Call{call}, maxPayload, true)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +24,7 @@ func TestRow_KeepsTaskByName(t *testing.T) {
 	if err := row.decode(body, new(store.Specs), nil); err != nil {
 		t.Fatal(err)
 	}
-	relayed, err := root.Calls(t.Context(), nil, []scheduler.Call{row.call}, maxPayload, true)
+	relayed, err := root.Calls(t.Context(), nil, edition.None, []scheduler.Call{row.call}, maxPayload, true)
 	if err != nil {
 		t.Fatal(err)
 	}

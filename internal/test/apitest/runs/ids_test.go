@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/sim"
 	"github.com/escapement-go/scheduler/store"
@@ -168,7 +169,7 @@ func TestLongEnqueue_RetriesStaleRequest(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		late, err := apitest.Root.Calls(t.Context(), nil, []scheduler.Call{apitest.Echo.With("")}, 1<<10, false)
+		late, err := apitest.Root.Calls(t.Context(), nil, edition.None, []scheduler.Call{apitest.Echo.With("")}, 1<<10, false)
 		if err != nil {
 			t.Fatal(err)
 		}
