@@ -46,6 +46,38 @@ func ExampleTask_Step() {
 	// step "charge": the card has expired
 }
 
+// An independent run is not a step, so it continues although its workflow fails.
+func ExampleTask_Start() {
+	survey := scheduler.NewTask[string, string]("survey")
+	order := scheduler.NewJob[string]("order")
+	started := make(chan scheduler.Future[string], 1)
+	ctx := context.Background()
+	s := begin(
+		scheduler.WithHandler(survey, func(ctx context.Context, to string) (string, error) {
+			return "asked " + to + " about order " + scheduler.Current(ctx).Run().Meta["order"], nil
+		}),
+		scheduler.WithFunc(order, func(ctx context.Context, customer string) error {
+			run, err := survey.Start(ctx, "survey", customer)
+			if err != nil {
+				return err
+			}
+			started <- run
+			return scheduler.Permanent(errors.New("out of stock"))
+		}),
+	)
+	defer s.Shutdown(ctx)
+	run, err := order.Enqueue(ctx, s, "Ann", scheduler.Meta("order", "7"))
+	if err != nil {
+		log.Fatal(err)
+	}
+	_, err = run.Wait(ctx)
+	fmt.Println(errors.Unwrap(err))
+	fmt.Println((<-started).Wait(ctx))
+	// Output:
+	// out of stock
+	// asked Ann about order 7 <nil>
+}
+
 // A workflow can be defined as data, in a schedule file or through DefineSchedule.
 func ExampleScheduler_DefineSchedule_steps() {
 	export := scheduler.NewTask[string, []string]("sales.export")

@@ -170,7 +170,8 @@ type Run struct {
 	// schedule's consecutive failures up to that point, including this run if it failed.
 	FailedInARow int `json:"failed_in_a_row,omitzero"`
 
-	// For a step, Parent is its workflow, Step its name and Needs its dependencies.
+	// For a step, Parent is its workflow, Step its name and Needs its dependencies. A run from
+	// [Task.Start] has only Parent, the workflow that started it.
 	Parent     RunID   `json:"parent,omitzero"`
 	Step       string  `json:"step,omitzero"`
 	StepNumber int     `json:"step_number,omitzero"` // declaration order in the parent, starting at 1
@@ -353,6 +354,9 @@ func publicRun(r *store.Run, wall, elapsed int64) Run {
 	m := r.More
 	if m == nil {
 		return v
+	}
+	if m.StartedBy != nil {
+		v.Parent = RunID(*m.StartedBy)
 	}
 	if v.Schedule = m.Schedule; m.Nominal != 0 {
 		v.Nominal = timeFromNanos(m.Nominal).In(loadZoneOrUTC(r.Spec.Zone))

@@ -192,7 +192,7 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 		if byDefault && !isRetriedByDefault(r) {
 			return true
 		}
-		if r.State.Final() && !r.Parent.IsZero() && !s.needsSeparateRetry(r, &f) { // steps are retried through their parent
+		if r.State.Final() && r.Step != "" && !s.needsSeparateRetry(r, &f) { // steps are retried through their parent
 			steps.Add(store.RunID(r.ID), store.RunState(r.State))
 			return true
 		}
@@ -221,7 +221,7 @@ func (s *Scheduler) CancelMany(ctx context.Context, f RunFilter) (int, error) {
 	unfinished := []RunState{Scheduled, Ready, Assigned, Running, Blocked}
 	return changeMany(ctx, s, f, unfinished, "cancel", (*node.RunService).CancelBatches, s.Cancel, func(r *Run) bool {
 		return r.State.Final() || r.Undo || r.Finally ||
-			componentsOf(s).node.Runs.EndsWithAncestor(store.RunID(r.Parent), func(run *store.Run) bool {
+			r.Step != "" && componentsOf(s).node.Runs.EndsWithAncestor(store.RunID(r.Parent), func(run *store.Run) bool {
 				return f.query(componentsOf(s).node.Replica.Now()).Matches(run)
 			})
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/typederr"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -85,6 +86,8 @@ func (u Update[In, Out]) WithKey(key string) Update[In, Out] {
 // A request is never withdrawn. If ctx is done first, the error wraps both its cause
 // and [ErrOutcomeUnknown], and the workflow may still act on the request. Repeat the
 // call with the same [Update.WithKey] key to get the reply.
+//
+// If ctx has a span and the workflow's process has a tracer, the reply adds a child span.
 //
 // A handler gives up its concurrency slot while it waits, as in [Future.Wait]. The call
 // is not recorded, so a workflow should make it inside a [Step] and with a key.
@@ -219,8 +222,14 @@ func (s *Scheduler) sendRequest(ctx context.Context, req SignalRequest) (id RunI
 type Request[In, Out any] struct {
 	Value In
 
-	reply store.Reply
-	run   store.RunID // whose handler received it
+	origin requestOrigin
+}
+
+// A requestOrigin is the part of a [Request] that identifies its call.
+type requestOrigin struct {
+	reply  store.Reply
+	run    store.RunID // whose handler received it
+	caller telemetry.UpdateCaller
 }
 
 // Reply completes the request's call, which returns out. If err is not nil, the call
@@ -235,11 +244,12 @@ type Request[In, Out any] struct {
 // no JSON form; [ErrPayloadTooLarge]; [ErrDuplicate] for a second reply. After the first
 // two, the request can still be rejected.
 func (r Request[In, Out]) Reply(ctx context.Context, out Out, err error) (failed error) {
-	return replyToUpdate(ctx, r.run, r.reply, reflect.TypeFor[Out](), out, err)
+	return replyToUpdate(ctx, r.origin, reflect.TypeFor[Out](), out, err)
 }
 
-// replyToUpdate replies to a request that the handler of run received.
-func replyToUpdate(ctx context.Context, run store.RunID, reply store.Reply, resultType reflect.Type, result any, err error) (failed error) {
+// replyToUpdate implements [Request.Reply].
+func replyToUpdate(ctx context.Context, origin requestOrigin, resultType reflect.Type, result any, err error) (failed error) {
+	run, reply := origin.run, origin.reply
 	defer noteMisuse(ctx, &failed)
 	defer annotate(&failed, "reply to update %q", reply.Update)
 	f, failed := currentWorkflow(ctx)
@@ -264,7 +274,14 @@ func replyToUpdate(ctx context.Context, run store.RunID, reply store.Reply, resu
 	if len(value) > f.maxPayload {
 		return runspec.PayloadTooLarge("reply", len(value), f.maxPayload)
 	}
-	return f.Reply(ctx, reply, plain, value)
+	isNew, failed := f.Reply(ctx, reply, plain, value)
+	if isNew && !f.Probed() {
+		if err != nil {
+			err = ErrRejected // a codec may protect the message
+		}
+		origin.caller.RecordReply(ctx, reply.Update, run, err)
+	}
+	return failed
 }
 
 // MarshalJSON implements [json.Marshaler].
@@ -277,9 +294,14 @@ func (r *Request[In, Out]) UnmarshalJSON(data []byte) (err error) {
 }
 
 // bind sets the request's identity for [Request.Reply] from the step that received it.
-func (r *Request[In, Out]) bind(wait *store.Run) {
-	r.reply.Update = wait.Spec.Task
-	r.reply.Request, r.run = wait.Answer().Request, wait.Step.Parent
+func (r *Request[In, Out]) bind(wait *store.Run) { r.origin = originOf(wait) }
+
+func originOf(wait *store.Run) requestOrigin {
+	request := wait.Answer()
+	return requestOrigin{
+		reply: store.Reply{Update: wait.Spec.Task, Request: request.Request}, run: wait.Step.Parent,
+		caller: telemetry.UpdateCaller{Trace: request.Trace, Arrived: request.At},
+	}
 }
 
 // A rejection is the stored form of an error that was passed to [Request.Reply].

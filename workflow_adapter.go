@@ -103,7 +103,7 @@ func (f *workflowAttempt) Failure(ctx context.Context, step *store.Run) (stepErr
 		ctx, cancel = f.attempt.Lasting(ctx) // the caller's deadline must not change an outcome
 		defer cancel()
 	}
-	failure, err := publicFinishedRun(step).failure(ctx, f.client)
+	failure, err := stepFailure(ctx, f.client, step)
 	failure.Err = f.ProbeError(failure.Err)
 	return failure, err
 }
@@ -404,7 +404,7 @@ func stepKind(r *store.Run) string {
 		return "reply"
 	case r.Step.IsUpdateWait():
 		return "update"
-	case s.Marker:
+	case s.Marker, s.Kind == store.StepWatch:
 		return "marker"
 	case s.Kind == store.StepValue:
 		return "inline"

@@ -47,8 +47,10 @@ func waitForFuture(ctx context.Context, f *futureRef, out any) error {
 
 	x, client := worker.Current(ctx), f.client
 	if x != nil {
-		if fl, ok := x.Flow(nil).(*workflowAttempt); ok && fl.Has(store.RunID(f.id)) {
-			return waitForStep(ctx, fl, f.id, out)
+		if fl, ok := x.Flow(nil).(*workflowAttempt); ok {
+			if step, ok := fl.StepFor(store.RunID(f.id)); ok {
+				return waitForStep(ctx, fl, RunID(step), out)
+			}
 		}
 		if client == nil { // the future was decoded from JSON
 			client, _ = x.Host().(Client)
@@ -265,10 +267,10 @@ type AnyFuture interface {
 }
 
 // WaitAny waits until one of the given futures has finished, successfully or not,
-// and returns its index. Each must be a step, signal wait, timer or branch of the
-// calling handler, or a [Value], which wins immediately. If several have finished, the
-// earliest wins, and a signal or update counts from when it arrived. Call Wait on the
-// winner for its outcome.
+// and returns its index. Each must be a step, signal wait, timer, branch or independent run
+// ([Task.Start]) of the calling handler, or a [Value], which wins immediately. If several
+// have finished, the earliest wins, and a signal or update counts from when it arrived.
+// Call Wait on the winner for its outcome.
 //
 // The winner is recorded as a step of the given name, so a replay or retry gets
 // the same one. The losers continue and may be awaited again:
@@ -299,13 +301,14 @@ func WaitAny(ctx context.Context, name string, futures ...AnyFuture) (winner int
 		if future == nil {
 			return -1, fmt.Errorf("the future at index %d is nil: %w", i, ErrInvalid)
 		}
-		ids[i] = store.RunID(future.ID())
+		var isOwn bool
+		ids[i], isOwn = f.StepFor(store.RunID(future.ID()))
 		switch resolved, err := future.resolved(); {
 		case err != nil:
 			return -1, err
 		case resolved:
 			winner = i
-		case !f.Has(ids[i]):
+		case !isOwn:
 			return -1, fmt.Errorf("the future at index %d is not a step of this run: %w", i, ErrInvalid)
 		}
 	}

@@ -188,7 +188,7 @@ func (a *ruleBasedAnalyzer) currentTimeout(ctx context.Context, r *scheduler.Run
 		return 0, nil
 	case err != nil:
 		return 0, err
-	case !r.Parent.IsZero(): // a step has its own options
+	case r.Step != "": // a step has its own options
 		return timeoutOf(r), nil
 	case sc.Task != r.Task:
 		return 0, nil

@@ -267,6 +267,9 @@ func estimateStepsSize(a *store.AddSteps) int {
 		if n.Overrides != nil {
 			size += n.Overrides.Msgsize()
 		}
+		if n.Enqueue != nil {
+			size += n.Enqueue.Msgsize()
+		}
 		for _, p := range n.Run.Meta {
 			size += len(p.Key) + len(p.Value)
 		}

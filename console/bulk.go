@@ -58,7 +58,7 @@ var bulkActions = map[string]struct {
 		(*scheduler.Scheduler).RetryNow,
 		func(r *scheduler.Run, filterStates []string) string {
 			switch {
-			case r.State.Final() && r.State != scheduler.Succeeded && !r.Parent.IsZero():
+			case r.State.Final() && r.State != scheduler.Succeeded && r.Step != "":
 				return skipFollowsParent
 			case r.OutcomeUnknown:
 				return "outcome unknown"
@@ -110,10 +110,10 @@ func skipReason(action string, sched *scheduler.Scheduler, r *scheduler.Run, f *
 	selected := func(run *store.Run) bool {
 		return internals.Query(sched, &f.RunFilter).Matches(run) && f.matches(new(internals.Run(sched, run)))
 	}
-	if reason == "" && action == "cancel" && internals.Node(sched).Runs.EndsWithAncestor(store.RunID(r.Parent), selected) {
+	if reason == "" && action == "cancel" && r.Step != "" && internals.Node(sched).Runs.EndsWithAncestor(store.RunID(r.Parent), selected) {
 		reason = skipFollowsParent
 	}
-	if reason == "" && action == "delete" && !r.Parent.IsZero() && internals.Node(sched).Runs.DeletedWithWorkflow(store.RunID(r.ID)) {
+	if reason == "" && action == "delete" && r.Step != "" && internals.Node(sched).Runs.DeletedWithWorkflow(store.RunID(r.ID)) {
 		reason = skipFollowsParent
 	}
 	if reason == "" && !f.allowed(r) { // a broad filter may match runs the caller cannot change

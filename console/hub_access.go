@@ -142,7 +142,10 @@ func (c *hubCaller) withHubSchedule(on Target) Target {
 			on.Schedule = source.Schedule
 			break
 		}
-		id = store.RunID(internals.Run(c.site, run).Parent)
+		if run.Step == nil {
+			break
+		}
+		id = run.Step.Parent
 	}
 	return on
 }

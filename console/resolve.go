@@ -37,7 +37,7 @@ func (h *runHTTPHandler) resolve(q *apiRequest, in resolveInput) (resolvedRun, e
 // authorizeEnclosing checks the caller's access to the workflows that resolving a step
 // may continue, which can be in other queues than the step.
 func (h *runHTTPHandler) authorizeEnclosing(q *apiRequest, run scheduler.Run) (err error) {
-	for !run.Parent.IsZero() {
+	for run.Step != "" {
 		if run, err = h.sched.Get(q.ctx(), run.Parent); err != nil {
 			return err
 		}

@@ -20,7 +20,7 @@ type runStreamHTTPHandler struct {
 }
 
 func (h *runStreamHTTPHandler) list(_ *apiRequest, in runPathParams) (out runStreamList, _ error) {
-	if !in.run.Parent.IsZero() {
+	if in.run.Step != "" {
 		return out, nil
 	}
 	all, err := internals.Node(h.sched).Workflows.Streams(store.RunID(in.run.ID))

@@ -13,15 +13,7 @@ import (
 )
 
 func enqueueReceipt(ctx context.Context, to string) error {
-	run := scheduler.Current(ctx)
-	key := scheduler.Unique(run.IdempotencyKey().String() + " receipt " + to)
-	_, err := scheduler.Step(ctx, "receipt "+to, func(ctx context.Context) (scheduler.RunID, error) {
-		mail, err := SendEmail.Enqueue(ctx, run.Client(), Email{To: to}, key, scheduler.UniqueFor(7*24*time.Hour))
-		if duplicate, ok := errors.AsType[*scheduler.UniqueError](err); ok {
-			return duplicate.Holder, nil // an earlier attempt enqueued it
-		}
-		return mail.ID(), err
-	})
+	_, err := SendEmail.Start(ctx, "receipt "+to, Email{To: to})
 	return err
 }
 
@@ -29,16 +21,13 @@ func TestEnqueueReceipt_CreatesOneRun(t *testing.T) {
 	const to = "ann@example.com"
 	order := scheduler.NewJob[bool]("order")
 	handler := func(ctx context.Context, interrupt bool) error {
-		if run := scheduler.Current(ctx); interrupt && run.Attempt() == 1 {
-			// Leave what a crash inside the step would: the run, but no record of the step.
-			key := scheduler.Unique(run.IdempotencyKey().String() + " receipt " + to)
-			_, err := SendEmail.Enqueue(ctx, run.Client(), Email{To: to}, key, scheduler.UniqueFor(time.Hour))
-			return errors.Join(err, errors.New("interrupted"))
-		}
 		if err := enqueueReceipt(ctx, to); err != nil {
 			return err
 		}
-		return scheduler.Sleep(ctx, "outlast the key", 8*24*time.Hour)
+		if interrupt && scheduler.Current(ctx).Attempt() == 1 {
+			return errors.New("interrupted")
+		}
+		return scheduler.Sleep(ctx, "outlast the receipt", 8*24*time.Hour)
 	}
 
 	for name, interrupt := range map[string]bool{"replayed": false, "interrupted": true} {

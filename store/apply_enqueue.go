@@ -19,7 +19,10 @@ type enqueueCommandHandler struct {
 	finalizer       *runFinalizer
 }
 
-func (h *enqueueCommandHandler) enqueue(e *Enqueue) Result {
+func (h *enqueueCommandHandler) enqueue(e *Enqueue) Result { return h.enqueueFor(RunID{}, e) }
+
+// enqueueFor is enqueue for the runs that a workflow starts, unless workflow is zero.
+func (h *enqueueCommandHandler) enqueueFor(workflow RunID, e *Enqueue) Result {
 	specs, err := h.specs.internAll(e.Specs)
 	if err != nil {
 		return Result{Code: CodeInvalid, Text: err.Error()}
@@ -40,16 +43,14 @@ func (h *enqueueCommandHandler) enqueue(e *Enqueue) Result {
 		return res
 	}
 
-	created := res.created(e.Runs)
-	if res := h.runs.queues.checkQuotas(specs, created, h.meta.Elapsed); res.Code != OK {
+	if res := h.admit(workflow, specs, res.created(e.Runs)); res.Code != OK {
 		return res
 	}
 
-	h.runs.queues.chargeEnqueue(specs, created)
 	for i := range e.Runs {
 		n := &e.Runs[i]
 		if id, merged := res.Existing(i); id.IsZero() {
-			h.add(n, h.withChosenLimit(specs[n.Spec], n))
+			h.add(n, h.withChosenLimit(specs[n.Spec], n), workflow)
 		} else if merged {
 			h.mergeDebounced(h.runs.LiveRun(id), n, h.withChosenLimit(specs[n.Spec], n))
 		} else if res.Each[i] == CodeStale && n.Debounce.Relayed {
@@ -65,7 +66,21 @@ func (h *enqueueCommandHandler) enqueue(e *Enqueue) Result {
 	return res
 }
 
-func (h *enqueueCommandHandler) add(n *NewRun, spec *Spec) {
+// admit checks new runs against their quotas, and charges them. Those of a workflow are exempt
+// like its steps: waiting workflows could themselves fill the quota that they wait for.
+func (h *enqueueCommandHandler) admit(workflow RunID, specs []*Spec, runs []NewRun) Result {
+	queues := h.runs.queues
+	if !workflow.IsZero() {
+		return queues.checkOversized(specs, runs)
+	}
+	res := queues.checkQuotas(specs, runs, h.meta.Elapsed)
+	if res.Code == OK {
+		queues.chargeEnqueue(specs, runs)
+	}
+	return res
+}
+
+func (h *enqueueCommandHandler) add(n *NewRun, spec *Spec, startedBy RunID) {
 	r := &Run{
 		ID: n.ID, Spec: spec, Input: nilIfEmpty(n.Input), Key: n.Key,
 		Clock: n.Clock, Due: n.Due, Created: h.meta.Wall,
@@ -77,6 +92,11 @@ func (h *enqueueCommandHandler) add(n *NewRun, spec *Spec) {
 	if n.Unique != "" || len(n.Meta) > 0 || n.Trace != "" || spec.ExpireAfter > 0 || n.Debounce != nil || n.InputSchedule != "" || n.Tick != nil {
 		r.More = &RunMore{Unique: n.Unique, Meta: n.Meta, Trace: n.Trace, InputSchedule: n.InputSchedule, Tick: n.Tick}
 		r.More.setStartDeadline(spec, h.meta.Elapsed)
+	}
+
+	if !startedBy.IsZero() {
+		r.More = r.cloneMore()
+		r.More.StartedBy = new(startedBy)
 	}
 
 	if n.Debounce != nil {

@@ -206,6 +206,9 @@ func (f *runFinalizer) finishAt(r, n *Run, outcome Outcome, at int64) {
 	if executing {
 		f.recordEffects(n, EffectsUnknown)
 	}
+	if n.State == Succeeded && r.hasSteps() {
+		f.skipWatches(r.ID)
+	}
 	if !f.deferFinish(r, n, outcome) {
 		f.finalize(r, n, outcome, at)
 	}
@@ -249,6 +252,7 @@ func (f *runFinalizer) finalize(r, n *Run, outcome Outcome, at int64) {
 	if r.DebounceState() != nil {
 		f.releaseDebounceKey(r, next)
 	}
+	f.notifyWatches(n, next)
 	if next != nil {
 		f.startSuccessor(next)
 	}

@@ -19,7 +19,7 @@ import (
 // work that the handler has already completed itself.
 func SurvivesCancel(steps []NewStep) bool {
 	return len(steps) > 0 && !slices.ContainsFunc(steps, func(n NewStep) bool {
-		return n.Step.When == StepNow && (n.Step.Kind != StepValue || n.Error != "" || n.Step.Marker)
+		return n.Step.When == StepNow && (n.Step.Kind != StepValue || n.Error != "" || n.Step.Marker || n.Enqueue != nil)
 	})
 }
 

@@ -47,11 +47,8 @@ func (t *queueTable) checkQuotas(specs []*Spec, runs []NewRun, now int64) Result
 	if !t.hasQuotas {
 		return Result{}
 	}
-	for i, spec := range specs {
-		reason := t.oversizedReason(spec)
-		if reason != "" && slices.ContainsFunc(runs, func(n NewRun) bool { return int(n.Spec) == i }) {
-			return Result{Code: CodeInvalid, Text: reason}
-		}
+	if res := t.checkOversized(specs, runs); res.Code != OK {
+		return res
 	}
 	for _, req := range t.quotaRequests(specs, runs) {
 		if req.runs == 0 && t.AtLevel(Level2) { // all its calls were skipped or merged
@@ -68,6 +65,17 @@ func (t *queueTable) checkQuotas(specs []*Spec, runs []NewRun, now int64) Result
 		}
 		if res := t.checkRequestRate(req.q, now); res.Code != OK {
 			return res
+		}
+	}
+	return Result{}
+}
+
+// checkOversized rejects new runs that can never fit their resource quota.
+func (t *queueTable) checkOversized(specs []*Spec, runs []NewRun) Result {
+	for i, spec := range specs {
+		reason := t.oversizedReason(spec)
+		if reason != "" && slices.ContainsFunc(runs, func(n NewRun) bool { return int(n.Spec) == i }) {
+			return Result{Code: CodeInvalid, Text: reason}
 		}
 	}
 	return Result{}

@@ -49,6 +49,10 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	if res := h.validateSteps(r, a, specs); res.Code != OK {
 		return res
 	}
+	a, res := h.startRun(r, a)
+	if res.Code != OK {
+		return res
+	}
 
 	// Progress resets the crash budget.
 	n := r.mutableCopy()
@@ -123,6 +127,10 @@ func (h *workflowStepCommandHandler) validateSteps(r *Run, a *AddSteps, specs []
 	}
 	if h.tooManyBlocked(r, a) {
 		return Result{Code: CodeFull, Run: r.ID, Text: "40,000 of its steps need others that have not ended: wait for some of them before you ask for more"}
+	}
+
+	if res := h.validateIndependentRuns(a.Steps); res.Code != OK {
+		return res
 	}
 
 	seen, known := make(map[RunID]StepWhen, len(a.Steps)), (*Spec)(nil)
@@ -264,6 +272,10 @@ func (h *workflowStepCommandHandler) addStep(n *NewStep, spec *Spec, group *work
 	case StepSignal:
 		if unmet == 0 && !step.skipsExecution() {
 			h.finalizer.receiveBuffered(r)
+		}
+	case StepWatch:
+		if step.Watch().Ended != nil && !step.skipsExecution() {
+			h.finalizer.finishWatch(r, n)
 		}
 	case StepTask, StepSleep:
 	}

@@ -1,5 +1,7 @@
 package store
 
+import "slices"
+
 // auditUpdate is the action of an update's request in the audit log.
 const auditUpdate = "update"
 
@@ -50,4 +52,24 @@ func (n *NewStep) validUpdateRole() bool {
 
 func usesUpdates(c *Command) bool {
 	return c.Signal != nil && c.Signal.Signal.Request != 0 || c.Enqueue != nil && c.Enqueue.Signal != nil && c.Enqueue.Signal.Request != 0
+}
+
+// usesUpdateTraces reports whether c sends a request with a trace, or passes one on.
+func usesUpdateTraces(c *Command) bool {
+	traced := func(s *Signal) bool { return s != nil && s.Trace != "" }
+	switch {
+	case c.Signal != nil:
+		return traced(&c.Signal.Signal)
+	case c.Enqueue != nil:
+		return traced(c.Enqueue.Signal)
+	case c.Steps == nil:
+		return false
+	}
+	for i := range c.Steps.Steps {
+		n := &c.Steps.Steps[i]
+		if inherited := n.Step.Inherited(); traced(n.Answer) || inherited != nil && traced(inherited.Signal) {
+			return true
+		}
+	}
+	return c.Steps.Waits != nil && slices.ContainsFunc(c.Steps.Waits.Withdraw, func(w Withdrawal) bool { return traced(w.Signal) })
 }

@@ -287,7 +287,7 @@ func (f *runFinalizer) buildSuccessor(n *Run) *Run {
 		lowest = next.ID
 	}
 	next.More.Steps.Waits.LowestID = lowest
-	next.More.Site = n.HubSource()
+	next.More.Site, next.More.StartedBy = n.HubSource(), n.More.StartedBy
 	next.More.Tick, next.More.OncePer = n.More.Tick, n.More.OncePer
 	if n.Spec.SharedTrace {
 		next.More.Trace = n.More.Trace

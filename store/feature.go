@@ -82,6 +82,8 @@ var features = append([]versionGatedFeature{
 	{"calling a workflow update", format.Updates.Level(), usesUpdates},
 	{"receiving a workflow update", format.Updates.Level(), addsStep((*Step).IsUpdateWait)},
 	{"replying to a workflow update", format.Updates.Level(), addsStep(func(s *Step) bool { return s.Reply() != nil })},
+	{"tracing a workflow update", format.UpdateTraces.Level(), usesUpdateTraces},
+	{"Task.Start", format.IndependentRuns.Level(), addsNewStep((*NewStep).usesIndependentRuns)},
 	{"reporting overdue attempts of a canary", format.CanaryAttempts.Level(), func(c *Command) bool { return c.Expire != nil && len(c.Expire.Overdue) > 0 }},
 	{"Debounce", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.debounces() }},
 	{"skipping duplicate runs in a batch enqueue", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.SkipDuplicates }},

@@ -34,6 +34,12 @@ func format10Records() map[string]record {
 	records["branch-step"] = &store.StepMore{BranchCanceled: true, Held: true, Deferred: true}
 	records["branch-step-update"] = &store.WaitUpdate{Cancel: []store.RunID{id(1)}, Hold: []store.RunID{id(2)}, Release: []store.RunID{id(3)}}
 
+	started, watched := id(2), &store.RunEnding{Missing: true, State: store.Failed, Attempt: 3, Error: "e", Last: store.OutcomeCrashed, TimedOut: true, Unknown: true}
+	records["started-run"] = &store.RunMore{StartedBy: &started}
+	records["started-step"] = &store.StepMore{Started: &store.IndependentRun{Task: "t", Run: started}, Watch: &store.RunWatch{Run: started, Ended: watched}}
+	records["starting-step"] = &store.NewStep{Enqueue: &store.Enqueue{Specs: [][]byte{{1}}, Runs: []store.NewRun{{ID: started}}}}
+	records["traced-request"] = &store.Signal{Name: "n", Value: []byte("1"), Trace: "t"}
+
 	return records
 }
 

@@ -22,4 +22,5 @@ package store
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_kept_result.go -io=false -tests=false -o model_kept_result_gen.go
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_site.go -io=false -tests=false -o model_site_gen.go
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_period.go -io=false -tests=false -o model_period_gen.go
+//go:generate go run github.com/tinylib/msgp@v1.6.5 -file model_independent_run.go -io=false -tests=false -o model_independent_run_gen.go
 //go:generate go run github.com/tinylib/msgp@v1.6.5 -file legacy.go -io=false -tests=false -o legacy_gen.go

@@ -136,6 +136,9 @@ type RunMore struct {
 	// does not belong to that schedule. Level 6.
 	InputSchedule string `msg:"is,omitempty"`
 
+	// StartedBy is the workflow that started the run, which is not one of its steps. Level 10.
+	StartedBy *RunID `msg:"sb,omitempty" json:",omitempty"`
+
 	// Tick is set in the steps and copies of a scheduled run; see [Run.Tick]. OncePer is set in
 	// that run and in its steps if the schedule has a period. Level 8.
 	Tick    *RunTick `msg:"tk,omitempty" json:",omitempty"`

@@ -79,6 +79,7 @@ const (
 	StepValue                  // executed inline by the parent's handler, and created in a final state
 	StepSignal                 // waits for the signal named by its spec's task
 	StepSleep                  // a timer, which succeeds after its spec's ExpireAfter
+	StepWatch                  // waits for an independent run; see [RunWatch]; level 10
 )
 
 // StepWhen specifies when a workflow step runs: right away or during cleanup.
@@ -198,6 +199,9 @@ type Signal struct {
 	Index uint64 `msg:"ix,omitempty"`
 	// Starts is true if the run was enqueued along with the signal. The state sets it from level 4 on.
 	Starts bool `msg:"st,omitempty"`
+
+	// Trace is the span of an update's caller, encoded like [RunMore].Trace. It requires level 10.
+	Trace string `msg:"tr,omitempty" json:",omitempty"`
 }
 
 // Limits of a run's steps.
@@ -267,6 +271,10 @@ type NewStep struct {
 	// previous execution. They require format level 9.
 	Overridden uint64 `msg:"ov,omitempty" json:",omitempty"`
 	Overrides  *Spec  `msg:"os,omitempty" json:",omitempty"`
+
+	// Enqueue holds the one run that is added along with the step; see [IndependentRun]. It
+	// requires format level 10.
+	Enqueue *Enqueue `msg:"eq,omitempty" json:",omitempty"`
 }
 
 // Open returns the step's dependencies that had not finished when it was declared.

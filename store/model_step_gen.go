@@ -557,8 +557,8 @@ func (z FailurePause) Msgsize() (s int) {
 func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(12)
-	var zb0001Mask uint16 /* 12 bits */
+	zb0001Len := uint32(13)
+	var zb0001Mask uint16 /* 13 bits */
 	_ = zb0001Mask
 	if z.Met == 0 {
 		zb0001Len--
@@ -599,6 +599,10 @@ func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Overrides == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800
+	}
+	if z.Enqueue == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -692,6 +696,19 @@ func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.Overrides.MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "Overrides")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "eq"
+			o = append(o, 0xa2, 0x65, 0x71)
+			if z.Enqueue == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Enqueue.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Enqueue")
 					return
 				}
 			}
@@ -836,6 +853,23 @@ func (z *NewStep) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "eq":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Enqueue = nil
+			} else {
+				if z.Enqueue == nil {
+					z.Enqueue = new(Enqueue)
+				}
+				bts, err = z.Enqueue.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Enqueue")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -867,6 +901,12 @@ func (z *NewStep) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Overrides.Msgsize()
+	}
+	s += 3
+	if z.Enqueue == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Enqueue.Msgsize()
 	}
 	return
 }
@@ -1356,8 +1396,8 @@ func (z *SendSignal) Msgsize() (s int) {
 func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(10)
-	var zb0001Mask uint16 /* 10 bits */
+	zb0001Len := uint32(11)
+	var zb0001Mask uint16 /* 11 bits */
 	_ = zb0001Mask
 	if z.By == "" {
 		zb0001Len--
@@ -1390,6 +1430,10 @@ func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Starts == false {
 		zb0001Len--
 		zb0001Mask |= 0x200
+	}
+	if z.Trace == "" {
+		zb0001Len--
+		zb0001Mask |= 0x400
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1445,6 +1489,11 @@ func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			o = msgp.AppendBool(o, z.Starts)
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
+			// string "tr"
+			o = append(o, 0xa2, 0x74, 0x72)
+			o = msgp.AppendString(o, z.Trace)
 		}
 	}
 	return
@@ -1528,6 +1577,12 @@ func (z *Signal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Starts")
 				return
 			}
+		case "tr":
+			z.Trace, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Trace")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1542,7 +1597,7 @@ func (z *Signal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Signal) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.Int64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 3 + msgp.BoolSize + 3 + z.CheckedFor.Msgsize() + 3 + msgp.Uint64Size + 3 + msgp.Uint64Size + 3 + msgp.BoolSize
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.Int64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 3 + msgp.BoolSize + 3 + z.CheckedFor.Msgsize() + 3 + msgp.Uint64Size + 3 + msgp.Uint64Size + 3 + msgp.BoolSize + 3 + msgp.StringPrefixSize + len(z.Trace)
 	return
 }
 

@@ -283,6 +283,11 @@ type StepMore struct {
 	// Deferred is set on a cleanup step that was declared while its handler exited from a wait.
 	// It requires level 10.
 	Deferred bool `msg:"df,omitempty" json:",omitempty"`
+
+	// Started is set on a [StepValue] that has started an independent run, and Watch on a
+	// [StepWatch]. Both require format level 10.
+	Started *IndependentRun `msg:"sr,omitempty" json:",omitempty"`
+	Watch   *RunWatch       `msg:"wt,omitempty" json:",omitempty"`
 }
 
 // SignalKind specifies whether a signal wait expects a person's decision.

@@ -1226,8 +1226,8 @@ func (z SignalVerdict) Msgsize() (s int) {
 func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(20)
-	var zb0001Mask uint32 /* 20 bits */
+	zb0001Len := uint32(22)
+	var zb0001Mask uint32 /* 22 bits */
 	_ = zb0001Mask
 	if z.Shape == "" {
 		zb0001Len--
@@ -1308,6 +1308,14 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Deferred == false {
 		zb0001Len--
 		zb0001Mask |= 0x80000
+	}
+	if z.Started == nil {
+		zb0001Len--
+		zb0001Mask |= 0x100000
+	}
+	if z.Watch == nil {
+		zb0001Len--
+		zb0001Mask |= 0x200000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1449,6 +1457,32 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "df"
 			o = append(o, 0xa2, 0x64, 0x66)
 			o = msgp.AppendBool(o, z.Deferred)
+		}
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+			// string "sr"
+			o = append(o, 0xa2, 0x73, 0x72)
+			if z.Started == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Started.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Started")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+			// string "wt"
+			o = append(o, 0xa2, 0x77, 0x74)
+			if z.Watch == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Watch.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Watch")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -1677,6 +1711,40 @@ func (z *StepMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Deferred")
 				return
 			}
+		case "sr":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Started = nil
+			} else {
+				if z.Started == nil {
+					z.Started = new(IndependentRun)
+				}
+				bts, err = z.Started.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Started")
+					return
+				}
+			}
+		case "wt":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Watch = nil
+			} else {
+				if z.Watch == nil {
+					z.Watch = new(RunWatch)
+				}
+				bts, err = z.Watch.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Watch")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1707,7 +1775,18 @@ func (z *StepMore) Msgsize() (s int) {
 	} else {
 		s += z.Reply.Msgsize()
 	}
-	s += 3 + msgp.Uint8Size + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize
+	s += 3 + msgp.Uint8Size + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3
+	if z.Started == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Started.Msgsize()
+	}
+	s += 3
+	if z.Watch == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Watch.Msgsize()
+	}
 	return
 }
 

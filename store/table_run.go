@@ -35,6 +35,8 @@ type runTable struct {
 	large         map[RunID]struct{} // see [State.LargeWorkflows]
 	failing       failingTaskIndex
 
+	watches map[RunID]map[RunID]struct{} // the live [StepWatch] steps, by the run that they watch
+
 	successors map[chainid.Tag]RunID // see [runTable.countSuccessor]
 	admission  activeRunLimiter
 }
@@ -98,6 +100,9 @@ func (t *runTable) count(r *Run, delta int) {
 		if st.Waits.Concurrent {
 			t.concurrent += delta
 		}
+	}
+	if r.Step.Watch() != nil {
+		t.countWatch(r, delta)
 	}
 	if reason := r.incompatibility(); reason != 0 {
 		t.countIncompatible(r, reason, delta)

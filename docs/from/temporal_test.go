@@ -133,15 +133,11 @@ func TestLongTemporal_QueuesDoNotStarveEachOther(t *testing.T) {
 var Shipment = scheduler.NewTask[string, string]("shipment", TemporalWorkflow("orders", true)...)
 
 func shipWithID(ctx context.Context, id, address string) (string, error) {
-	client := scheduler.Current(ctx).Client()
-	child, err := scheduler.Step(ctx, "start "+id, func(ctx context.Context) (scheduler.RunID, error) {
-		run, err := startWorkflow(ctx, client, Shipment, id, address)
-		return run.ID(), err
-	})
+	child, err := Shipment.Start(ctx, "start "+id, address, scheduler.Unique(id))
 	if err != nil {
 		return "", err
 	}
-	return Shipment.Future(client, child).Wait(ctx)
+	return child.Wait(ctx)
 }
 
 func TestLongTemporal_ChildrenWithIDsInBranches(t *testing.T) {

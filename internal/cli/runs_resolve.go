@@ -30,7 +30,7 @@ func (a *app) resolveRun(ctx context.Context, r *apiRequest, args []string) (err
 
 	run := jsonField(response, "run")
 	switch parent := jsonField(run, "parent"); {
-	case parent == nil || a.json:
+	case jsonField(run, "step") == nil || a.json:
 	case string(jsonField(response, "continued")) == "true":
 		defer a.notef("The workflow continues.")
 	default:
@@ -46,8 +46,9 @@ func (a *app) outermostRun(ctx context.Context, id string) string {
 	for {
 		var run struct {
 			Parent string `json:"parent"`
+			Step   string `json:"step"`
 		}
-		if err := a.client.call(ctx, newGetRequest("runs/"+id, nil), &run); err != nil || run.Parent == "" {
+		if err := a.client.call(ctx, newGetRequest("runs/"+id, nil), &run); err != nil || run.Step == "" {
 			return id
 		}
 		id = run.Parent

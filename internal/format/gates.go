@@ -316,6 +316,14 @@ const BlockedBranches Gate = 9
 // of a provisional cleanup step. Workflows cannot have branches without it.
 const Branches Gate = 9
 
+// IndependentRuns lets a workflow's step enqueue an independent run, and another receive its outcome.
+// Before, the run and the step took two commands, and a wait for the run stayed in memory.
+const IndependentRuns Gate = 10
+
+// UpdateTraces stores the span of an update's caller with its request. Before, the trace ended
+// at the node.
+const UpdateTraces Gate = 10
+
 // Streams adds the command with which attempts append items to the streams of their runs.
 const Streams Gate = 3
 

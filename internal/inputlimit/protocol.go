@@ -5,7 +5,7 @@ var protocolFields = map[string]Limit{
 	// Nodes shorten or drop these. Refusing one would lose a result, a log or a session.
 	"Report.error": payload, "Line.text": payload, "Said.note": payload,
 	"ProcessExit.summary": payload, "ProcessExit.report": payload,
-	"EnqueueRequest.traceparent": payload, "EnqueueRequest.trace_context": payload,
+	"EnqueueRequest.traceparent": payload, "EnqueueRequest.trace_context": payload, "ExtendedSignal.trace_context": payload,
 
 	// JSON documents, which may hold payloads. Their own fields have limits; see CheckJSON.
 	"NamedRun.options": payload,

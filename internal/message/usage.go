@@ -35,7 +35,7 @@ const (
 	UsageDelaySkipped    = "RetryMany without States started a delayed run of task %q early: adopt edition 2027, or set States or Retrying; list Scheduled only to start delayed runs"
 	UsageOnlySteps       = "a bulk retry retried nothing, because the failed runs of task %q that it matched are steps: retry their workflows, or run a step again if its workflow cannot be retried"
 	UsageExpiresEarly    = "a run of task %q expires before it is due, because ExpireAfter (expire_after) counts from the enqueue: add the delay to it"
-	UsageEnqueueReplayed = "a replay of workflow %q enqueues task %q again: enqueue it inside a Step"
+	UsageEnqueueReplayed = "a replay of workflow %q enqueues task %q again: enqueue it with Task.Start"
 	UsageStepDeferred    = "workflow %q declares a step in a deferred call, which is dropped when the handler exits to be replayed, and never runs if the workflow is canceled meanwhile: use Finally"
 	UsageWaitDeadline    = "workflow %q waits under a context deadline that is over a minute away, which keeps its handler in memory and which every replay restarts: race a Timer with WaitAny"
 	UsageKeyOfOther      = "a run of task %q was not enqueued, because another tenant holds its unique key: set UniquePerTenant (unique_per_tenant), or enqueue shared work for a single tenant"

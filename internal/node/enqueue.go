@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -75,6 +76,24 @@ func (r *RunService) Submit(ctx context.Context, task string, e *store.Enqueue) 
 	res, err := r.enqueueOnce(ctx, e)
 	span.End(err)
 	return res, err
+}
+
+// PrepareStart returns a copy of e, the enqueue of one run that a workflow's step carries,
+// with the task's defaults, the run's ID and its trace. It records the enqueue span, as a
+// child of the span that the run has captured.
+func (r *RunService) PrepareStart(ctx context.Context, task string, e *store.Enqueue) (*store.Enqueue, error) {
+	e = &store.Enqueue{Specs: e.Specs, Runs: slices.Clone(e.Runs), SkipDuplicates: true, AsOf: r.replica.Raft().Applied()}
+	run := &e.Runs[0]
+	run.ID, run.Exists = store.RunID{}, false
+	if err := r.replica.ApplyDefaults(ctx, e); err != nil {
+		return nil, err
+	}
+	run.ID = r.NewRunID() // created after AsOf, so it cannot exist yet
+
+	ctx, span := r.tel.StartEnqueue(telemetry.WithCaptured(ctx, run.Trace), task, 1)
+	r.setTraces(ctx, e)
+	span.End(nil)
+	return e, nil
 }
 
 // checkSpecsFit rejects run options that exceed a log entry, before the check of quotas decodes

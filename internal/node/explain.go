@@ -288,6 +288,8 @@ func (r *RunService) dependencyReason(run *store.Run) string {
 		return message.Sleeping
 	case run.Step.More != nil && run.Step.More.Held && first == nil:
 		return message.StepHeld
+	case run.Step.Watch() != nil:
+		return fmt.Sprintf(message.WaitingFor, describeSteps(run, 0))
 	case run.Step.When != store.StepNow:
 		return message.StepDeferred
 	}
@@ -301,6 +303,8 @@ func describeSteps(first *store.Run, more int) string {
 		description, retryNote = fmt.Sprintf(message.NamedStep, first.Step.Name), retryReason(first)
 		if first.Step.Kind == store.StepSignal {
 			description = describeSignal(message.NamedSignal, message.NamedUpdate, nameOfWait(first))
+		} else if w := first.Step.Watch(); w != nil {
+			description = fmt.Sprintf(message.NamedIndependentRun, w.Run)
 		}
 	}
 	if more > 0 {

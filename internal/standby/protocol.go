@@ -43,6 +43,9 @@ type signalRequest struct {
 	Command     command `json:"command"` // sends a signal, or enqueues a run with one
 	Traceparent string  `json:"traceparent,omitzero"`
 	Tried       int64   `json:"tried,omitzero"` // Unix nanoseconds of an earlier try whose outcome is unknown
+
+	// Caller is the span of an update's caller. It is not in Command, which an older owner must be able to decode.
+	Caller string `json:"caller,omitzero"`
 }
 
 type setSchedule struct {

@@ -24,6 +24,9 @@ func (f *Forwarder) Deliver(ctx context.Context, run store.RunID, start *store.E
 		signal.Key = rand.Text()
 	}
 	q := &signalRequest{Command: command{store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: run, Signal: signal}}}}
+	if signal.Request != 0 {
+		q.Caller = telemetry.CaptureSpan(ctx)
+	}
 	retry := Always
 	if start != nil {
 		start.Signal = &signal
@@ -60,7 +63,7 @@ func (s server) signal(ctx context.Context, q *signalRequest) (response, error) 
 	err := ErrUnsupported
 	switch c := &q.Command; {
 	case c.Kind == store.KindSignal && c.Signal.Signal.Request != 0:
-		id, err = s.node.Workflows.Request(ctx, c.Signal.Run, "", nil, c.Signal.Signal)
+		id, err = s.node.Workflows.Request(telemetry.WithCaptured(ctx, q.Caller), c.Signal.Run, "", nil, c.Signal.Signal)
 	case c.Kind == store.KindSignal:
 		id, err = s.node.Workflows.Signal(ctx, c.Signal.Run, c.Signal.Signal)
 	case c.Kind == store.KindEnqueue && c.Enqueue.Signal != nil && len(c.Enqueue.Runs) == 1:

@@ -170,7 +170,7 @@ func (t *StepTracker) mayFinishSoon(r *store.Run) bool {
 	if r.Step.IsUpdateWait() {
 		return t.replied.Load()
 	}
-	return r.Step.Kind == store.StepTask || r.Step.Kind == store.StepSleep && r.Spec.ExpireAfter <= int64(suspendAfter)
+	return r.Step.Kind == store.StepTask || r.Step.Kind == store.StepWatch || r.Step.Kind == store.StepSleep && r.Spec.ExpireAfter <= int64(suspendAfter)
 }
 
 // A suspension is the state of one wait's attempts to suspend the handler.

@@ -162,7 +162,7 @@ func (h *stepInheritance) inheritOutcome(ctx context.Context, step *store.Step, 
 		outcome.Result = r.More.Result
 	}
 	step.More = step.More.Clone()
-	step.More.Inherited = outcome
+	step.More.Inherited, step.More.Watch = outcome, r.Step.Watch()
 	return nil
 }
 
@@ -179,7 +179,7 @@ func (h *stepInheritance) inheritValue(ctx context.Context, name string, found s
 		n.Result, n.Error = r.More.Result, r.More.Error
 	}
 	if r.Step.More != nil {
-		n.Step.More.Positions = r.Step.More.Positions
+		n.Step.More.Positions, n.Step.More.Started = r.Step.More.Positions, r.Step.More.Started
 	}
 	h.inherited.add(found.id)
 	return n, nil

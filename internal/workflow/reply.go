@@ -10,20 +10,20 @@ import (
 )
 
 // Reply stores the reply to an update's request in a marker step, and commits it together
-// with the buffered steps. It has no effect if an earlier attempt replied to the request.
-// plain is result before the codec.
+// with the buffered steps. It has no effect, and isNew is false, if an earlier attempt replied
+// to the request. plain is result before the codec.
 //
 // Errors: [store.ErrDuplicate] if this attempt has; see also [StepTracker.Flush].
-func (t *StepTracker) Reply(ctx context.Context, reply store.Reply, plain, result []byte) error {
+func (t *StepTracker) Reply(ctx context.Context, reply store.Reply, plain, result []byte) (isNew bool, err error) {
 	switch s, err := t.route(ctx); {
 	case err != nil:
-		return err
+		return false, err
 	case s != nil:
 		s.admit()
 	}
 
 	name := retryplan.ReplyName(reply.Update, reply.Request)
-	err := t.withLock(ctx, func(logCtx context.Context) error {
+	err = t.withLock(ctx, func(logCtx context.Context) error {
 		found, err := t.reserveNameLocked(logCtx, name, sequential)
 		if errors.Is(err, store.ErrDuplicate) {
 			return fmt.Errorf("the request already has a reply: %w", store.ErrDuplicate)
@@ -39,6 +39,7 @@ func (t *StepTracker) Reply(ctx context.Context, reply store.Reply, plain, resul
 		n.Step.More = &store.StepMore{Reply: &reply}
 		t.addLocked(n, t.host.ValueSpec())
 		t.replied.Store(true)
+		isNew = true
 		return t.flushLocked(logCtx)
 	})
 	if err == nil {
@@ -49,5 +50,5 @@ func (t *StepTracker) Reply(ctx context.Context, reply store.Reply, plain, resul
 			return fmt.Sprintf("the reply %s", plain)
 		})
 	}
-	return err
+	return isNew && err == nil, err
 }

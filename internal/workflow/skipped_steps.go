@@ -36,7 +36,11 @@ func fingerprintWork(task string, input []byte) workFingerprint {
 }
 
 func (t *StepTracker) fingerprintRecordLocked(ctx context.Context, r *store.Run) workFingerprint {
-	return fingerprintWork(r.Spec.Task, t.recordedInputLocked(ctx, r))
+	task := r.Spec.Task
+	if started := r.Step.Started(); started != nil {
+		task = started.Task
+	}
+	return fingerprintWork(task, t.recordedInputLocked(ctx, r))
 }
 
 // skippedSteps describes the records that a replay had not reached when it listed them. It
@@ -154,7 +158,7 @@ func (t *StepTracker) describeSkippedLocked(ctx context.Context, r *store.Run) s
 	}
 
 	s.name, s.mayBeNested = strings.Clone(r.Step.Name), hasUnknownNesting(r.Step) && t.run.Waits().Inline
-	if r.Step.Kind == store.StepTask {
+	if r.Step.Kind == store.StepTask || r.Step.Started() != nil {
 		s.input = t.fingerprintRecordLocked(ctx, r)
 	}
 	return s

@@ -64,7 +64,8 @@ type StepTracker struct {
 	held       heldSteps
 	deferred   deferredInputs
 	versions   map[string]int
-	copies     map[Dependency]store.RunID // see [StepTracker.CopyDependency]
+	copies     map[Dependency]store.RunID  // see [StepTracker.CopyDependency]
+	watches    map[store.RunID]store.RunID // by independent run; see [StepTracker.Start]
 
 	guards            map[string]*inputGuard // by task
 	seeksRepeats      bool                   // a recorded step may have run early, so guards also note unchanged inputs

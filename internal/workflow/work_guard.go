@@ -54,6 +54,7 @@ const allowedNow = math.MaxUint32
 // is its input before the codec, or nil.
 func (t *StepTracker) noteStepLocked(ctx context.Context, found stepLookupResult, step *store.Step, task string, plain []byte) {
 	g := &t.work
+	inline := step.Kind == store.StepValue && task == "" // not the start of an independent run
 	switch {
 	case !g.enabled && t.probe == nil, found.previous != nil:
 	case found.record != nil:
@@ -63,10 +64,10 @@ func (t *StepTracker) noteStepLocked(ctx context.Context, found stepLookupResult
 	case t.probe != nil:
 		t.probeStepLocked(ctx, step, task, fingerprintWork(task, plain))
 	case t.history.last <= t.passedLocked(len(plain) > 0), step.When != store.StepNow, isNested(step):
-	case step.Kind == store.StepValue && t.branches.Load() != nil:
+	case inline && t.branches.Load() != nil:
 		g.queued = append(g.queued, t.newUnknownLocked(step.Name, true, 0))
 	default:
-		g.pending = append(g.pending, t.newUnknownLocked(step.Name, step.Kind == store.StepValue, fingerprintWork(task, plain)))
+		g.pending = append(g.pending, t.newUnknownLocked(step.Name, inline, fingerprintWork(task, plain)))
 	}
 }
 

@@ -52,10 +52,10 @@ func (c *checker) checkValues(ctx context.Context, task string, steps []*store.R
 	v := &valueCheck{checker: c, task: task, read: read}
 	for _, r := range steps {
 		switch {
-		case r.More == nil || r.Step.Marker:
+		case r.More == nil || r.Step.Marker || r.Step.Started() != nil:
 		case r.State == store.Succeeded && len(r.More.Result) > 0:
 			v.coverage.Cover(breakage.Results, v.checkResult(ctx, r))
-		case r.State == store.Failed:
+		case r.State == store.Failed, r.Step.Watch() != nil:
 			v.checkErrors(ctx, r)
 		}
 	}
@@ -86,6 +86,8 @@ func (v *valueCheck) checkResult(ctx context.Context, r *store.Run) (examined bo
 		value.subject, value.phrase = r.Step.Name, fmt.Sprintf("the recorded result of step %q", r.Step.Name)
 	case store.StepTask:
 		value.phrase = fmt.Sprintf("a recorded result of task %q", r.Spec.Task)
+	case store.StepWatch:
+		value.subject, value.phrase = r.Step.Name, fmt.Sprintf("the result of an independent run in step %q", r.Step.Name)
 	default:
 		value.phrase = fmt.Sprintf("a received message %q", r.Spec.Task)
 	}

@@ -19,6 +19,9 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 		}
 		if format.Updates.Open(s) && g.oneIn(2) {
 			value.Key, value.Request = "", 1+g.rng.Uint64N(3)
+			if format.UpdateTraces.Open(s) {
+				value.Trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
+			}
 		}
 		return store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id, Signal: value}}
 	}
@@ -42,6 +45,9 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 		if s.AtLevel(store.Level2) && n.Step.When == store.StepNow && g.oneIn(8) {
 			states := [...]store.RunState{store.Succeeded, store.Failed, store.Expired, store.Canceled, store.Skipped}
 			n.Step.More = &store.StepMore{Inherited: &store.InheritedOutcome{State: states[g.rng.IntN(len(states))], Error: "declined"}}
+		}
+		if format.IndependentRuns.Open(s) && g.oneIn(6) {
+			n = g.startedRunStep(s, n)
 		}
 		a.Steps = append(a.Steps, n)
 		if n.Step.When == store.StepNow && n.Step.Kind != store.StepValue {
@@ -94,6 +100,25 @@ func (g *Generator) newStep(run store.RunID, known []store.RunID) store.NewStep 
 	if g.Level >= format.Updates.Level() && n.Step.Kind == store.StepSignal && g.oneIn(2) {
 		n.Step.More = n.Step.More.Clone()
 		n.Step.More.Update = true
+	}
+	return n
+}
+
+// startedRunStep returns a step with the ID and name of n that starts or watches an independent run.
+func (g *Generator) startedRunStep(s *store.State, n store.NewStep) store.NewStep {
+	n = store.NewStep{Run: store.NewRun{ID: n.Run.ID}, Step: store.Step{Name: n.Step.Name, More: new(store.StepMore)}}
+	if g.oneIn(2) {
+		e := g.enqueue().Enqueue
+		e.Runs, e.Signal, e.SkipDuplicates = e.Runs[:1], nil, true
+		n.Step.Kind, n.Step.More.Started, n.Enqueue = store.StepValue, &store.IndependentRun{Task: tasks[0]}, e
+		return n
+	}
+
+	target, _ := g.pickRunInState(s, [...]store.RunState{store.Scheduled, store.Running}[g.rng.IntN(2)])
+	n.Step.Kind, n.Step.Optional, n.Step.More.Watch = store.StepWatch, true, &store.RunWatch{Run: target}
+	if g.oneIn(4) {
+		state := [...]store.RunState{store.Succeeded, store.Failed}[g.rng.IntN(2)]
+		n.WatchFinished(&store.Run{ID: target, Spec: g.spec(), State: state, More: &store.RunMore{Result: []byte("1"), Error: "it broke"}})
 	}
 	return n
 }

@@ -74,6 +74,7 @@ type Access struct {
 //
 // [scheduler.Task.Find] is authorized as List, and [scheduler.Watch] as Get.
 // [scheduler.Update.Call] is authorized as Signal, and its wait for the reply as Await.
+// [scheduler.Task.Start] is authorized as Enqueue, and the wait for its run as Await.
 // A Get of the zero run ID, with which clients probe a node, skips f but not
 // [RequireToken]. It reveals only whether the node can serve calls.
 //

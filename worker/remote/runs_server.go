@@ -71,18 +71,25 @@ func (r runsServer) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.Enqu
 // readCalls decodes and validates an enqueue command before it enters the Raft log.
 // It also returns the task names.
 func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
-	invalid := func(err error) (*store.Enqueue, []string, error) {
-		return nil, nil, fmt.Errorf("decode enqueue request: %w: %w", scheduler.ErrInvalid, err)
-	}
 	entry, err := inputlimit.DecodeBatch(data)
 	if err != nil {
-		return invalid(err)
+		return nil, nil, invalidCalls(err)
 	}
 	if len(entry.Commands) != 1 || entry.Commands[0].Enqueue == nil || len(entry.Commands[0].Enqueue.Runs) == 0 {
-		return invalid(errors.New("request must contain exactly one enqueue command"))
+		return nil, nil, invalidCalls(errors.New("request must contain exactly one enqueue command"))
 	}
 
 	e := entry.Commands[0].Enqueue
+	tasks, err := checkCalls(e, maxPayload)
+	if err != nil {
+		return nil, nil, err
+	}
+	return e, tasks, nil
+}
+
+// checkCalls validates a decoded enqueue command, and returns the task names.
+func checkCalls(e *store.Enqueue, maxPayload int) ([]string, error) {
+	invalid := func(err error) ([]string, error) { return nil, invalidCalls(err) }
 	if e.Signal != nil {
 		return invalid(errors.New("an enqueue request must not contain a signal; use the Signal method"))
 	}
@@ -96,13 +103,17 @@ func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
 			return invalid(fmt.Errorf("run %d lacks an ID or task", i))
 		}
 		if err := errors.Join(checkKeys(run), runspec.CheckPayload(run.Input, run.Meta, maxPayload), runspec.CheckInputDepth(run.Input)); err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		if len(run.Input) > 0 && !json.Valid(run.Input) {
 			return invalid(fmt.Errorf("input of run %d is not JSON", i))
 		}
 	}
-	return e, tasks, nil
+	return tasks, nil
+}
+
+func invalidCalls(cause error) error {
+	return fmt.Errorf("decode enqueue request: %w: %w", scheduler.ErrInvalid, cause)
 }
 
 // checkKeys validates a run's concurrency, unique and debounce keys. Control

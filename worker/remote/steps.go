@@ -331,6 +331,9 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 	for i := range add.Steps {
 		n := &add.Steps[i]
 		n.Error, n.Skipped = worker.CutError(n.Error), worker.CutError(n.Skipped)
+		if err := w.admitIndependentRun(ctx, n); err != nil {
+			return nil, err
+		}
 		result := n.Result
 		if outcome := n.Step.Inherited(); outcome != nil {
 			if n.Step.Kind != store.StepValue {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
+	"github.com/escapement-go/scheduler/internal/telemetry"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
@@ -23,6 +24,7 @@ func (c *Client) sendUpdate(ctx context.Context, req scheduler.SignalRequest) (r
 	if err != nil {
 		return recipient, callError(err, "update %q", req.Name)
 	}
+	q.Extended.TraceContext = telemetry.CaptureSpan(ctx)
 	res, err := c.sendRequest(ctx, q)
 	if err != nil {
 		return recipient, callError(err, "update %q", req.Name)
@@ -84,7 +86,7 @@ func (u updateServer) Update(ctx context.Context, q *pb.SignalRequest) (*pb.Upda
 		return nil, statusOf(err)
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
+	ctx, cancel := context.WithTimeout(telemetry.WithCaptured(ctx, q.Extended.GetTraceContext()), serverTimeout)
 	defer cancel()
 	id, err := root.SendRequest(u.asClient(ctx), u.s, req)
 	if errors.Is(err, workflowops.ErrStillFinishing) && ctx.Err() != nil {

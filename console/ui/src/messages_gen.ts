@@ -635,6 +635,7 @@ export const formats = {
   DependsOn: "step depends on %s",
   UnreadSignal: "signal %q was received, but no step is waiting for it",
   NamedStep: "step %q",
+  NamedIndependentRun: "independent run %v",
   NamedSignal: "signal %q",
   OtherSteps: "other steps",
   AndMore: "%s and %d more",

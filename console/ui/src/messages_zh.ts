@@ -139,6 +139,7 @@ export const messagesZh: Record<MessageID, string> = {
   DependsOn: '需要先完成{A}',
   UnreadSignal: '已收到信号 {a}，但没有步骤在等待该信号',
   NamedStep: '步骤 {a}',
+  NamedIndependentRun: '独立运行 {a}',
   NamedSignal: '信号 {a}',
   OtherSteps: '其他步骤',
   AndMore: '{A} 和另外 {b} 个',

@@ -567,6 +567,7 @@ export const zh = {
   'Values shown as •••• are left unchanged.': '显示为 •••• 的值将保持不变。',
   ID: 'ID',
   'Start with {x}.': '请先查看 {x}。',
+  'Started by workflow {run}': '由工作流 {run} 启动',
   'Step {step} of {run}': '{run} 的步骤 {step}',
   Stop: '停止',
   'Stopped after {n} of {m}': '在 {n} / {m} 个运行后停止',

@@ -42,7 +42,8 @@ var fieldRules = map[string]redactionRule{
 	"Spec.Task": keepField, "Spec.Queue": keepField, "Spec.Labels": keepField, "Spec.Uses": keepField, "Spec.Zone": keepField,
 	"Pair.Key": keepField, "Schedule.Input": hashBytes, "Canary.Input": hashBytes, "PrunedSchedule.Input": hashBytes, "StepChange.Input": hashBytes,
 	"Queue.MaxUses": keepField, "Queue.MaxUsesPerRun": keepField,
-	"Reschedule.Queue": keepField, "Enqueue.Specs": redactSpecs, "AddSteps.Specs": redactSpecs,
+	"IndependentRun.Task": keepField,
+	"Reschedule.Queue":    keepField, "Enqueue.Specs": redactSpecs, "AddSteps.Specs": redactSpecs,
 
 	"Schedule.ID": keepField, "Schedule.App": keepField, "Schedule.Succeeded": keepField, "ScheduleGuard.ID": keepField,
 	"Trigger.Expr": keepField, "Trigger.Zone": keepField, "Trigger.HashKey": keepField, "Trigger.After": keepField, "Trigger.Name": keepField, "Trigger.Params": keepField,

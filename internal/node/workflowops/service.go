@@ -13,6 +13,7 @@ import (
 // A Runner enqueues and awaits runs of any kind, and warns of a retry that cannot help.
 type Runner interface {
 	Enqueue(ctx context.Context, task string, e *store.Enqueue) error
+	PrepareStart(ctx context.Context, task string, e *store.Enqueue) (*store.Enqueue, error)
 	Await(ctx context.Context, id store.RunID) (*store.Run, error)
 	AwaitUntil(ctx context.Context, id store.RunID, stop <-chan time.Time) (*store.Run, error)
 	NoteRetry(ctx context.Context, run *store.Run)

@@ -83,6 +83,9 @@ func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outd
 	if steps, err = s.replica.WithStepDefaults(ctx, steps); err != nil {
 		return false, err
 	}
+	if steps, err = s.withIndependentRuns(ctx, steps); err != nil {
+		return false, err
+	}
 	res, err := s.replica.Raft().Call(ctx, store.Command{Kind: store.KindAddSteps, Steps: steps})
 	if err != nil {
 		return false, nodeerr.CallError(err)

@@ -11,6 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -34,12 +35,16 @@ func RequestID(update, key string) uint64 {
 }
 
 // Request sends the request of an update, and returns the ID of its recipient. If start
-// is not nil, it replaces id, as in [Service.SignalOrStart].
+// is not nil, it replaces id, as in [Service.SignalOrStart]. The request carries the span of ctx.
 //
 // Errors: [ErrRunEnded]; a [*store.LevelError]; any from Signal and SignalOrStart.
 func (r *Service) Request(ctx context.Context, id store.RunID, task string, start *store.Enqueue, request store.Signal) (store.RunID, error) {
 	if err := r.replica.RequireLevel(ctx, format.Updates.Level(), "calling a workflow update"); err != nil {
 		return id, err
+	}
+
+	if r.replica.AtLevel(format.UpdateTraces.Level()) {
+		request.Trace = telemetry.CaptureSpan(ctx)
 	}
 
 	var err error

@@ -60,6 +60,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/node/upcoming", May: []string{"store", "internal/dispatch"}},
 		{Path: "internal/node/workflowops", May: []string{
 			"internal/node/nodeerr", "internal/node/replica", "cluster", "store", "worker", "internal/runspec", "internal/workflow", "internal/workflow/retryplan",
+			"internal/telemetry",
 		}},
 		{Path: "internal/node/storageops", May: []string{
 			"internal/standby/socket", "internal/postmortem",

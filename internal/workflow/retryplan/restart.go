@@ -93,7 +93,7 @@ func (x *Restart) Outcome(name string) (Outcome, error) {
 		cleanedUp, err := x.cleanedUpBefore(owner, r)
 		return Outcome{r, cleanedUp}, err
 	case r.State == store.Succeeded:
-		if !isMarker(r) && !isProtected(r) {
+		if !isMarker(r) && !isProtected(r) && !recordsIndependentRun(r) {
 			return Outcome{}, nil
 		}
 	case r.Step.Inherited() == nil:
@@ -256,6 +256,12 @@ func EarlierExecutions(find func(store.RunID) (*store.Run, error), r *store.Run)
 		}
 	}
 	return earlier, nil
+}
+
+// recordsIndependentRun reports whether r has started an independent run, or holds its outcome.
+// Neither is work that the workflow's cleanup reverts.
+func recordsIndependentRun(r *store.Run) bool {
+	return r.Step.Started() != nil || r.Step.Watch() != nil
 }
 
 // isMarker reports whether r records the outcome of a wait, rather than work.

@@ -523,7 +523,8 @@ class ExtendedSignal(_Message):
     key: _b.str
     start: _b.bytes
     sender: _b.bytes
-    def __init__(self, *, name: _b.str = ..., key: _b.str = ..., start: _b.bytes = ..., sender: _b.bytes = ...) -> None: ...
+    trace_context: _b.str
+    def __init__(self, *, name: _b.str = ..., key: _b.str = ..., start: _b.bytes = ..., sender: _b.bytes = ..., trace_context: _b.str = ...) -> None: ...
 
 class SignalResponse(_Message):
     run: _b.bytes

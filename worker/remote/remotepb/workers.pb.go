@@ -5304,9 +5304,10 @@ func (x *SignalRequest) GetExtended() *ExtendedSignal {
 type ExtendedSignal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`       // idempotency key; makes a request for a run safe to repeat
-	Start         []byte                 `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`   // in place of run: one call, as in EnqueueRequest, to enqueue unless its run exists
-	Sender        []byte                 `protobuf:"bytes,4,opt,name=sender,proto3" json:"sender,omitempty"` // the sending workflow, which then remembers the key too; Go workers only
+	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`                                       // idempotency key; makes a request for a run safe to repeat
+	Start         []byte                 `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`                                   // in place of run: one call, as in EnqueueRequest, to enqueue unless its run exists
+	Sender        []byte                 `protobuf:"bytes,4,opt,name=sender,proto3" json:"sender,omitempty"`                                 // the sending workflow, which then remembers the key too; Go workers only
+	TraceContext  string                 `protobuf:"bytes,5,opt,name=trace_context,json=traceContext,proto3" json:"trace_context,omitempty"` // the caller of an update: its W3C traceparent, then optionally a newline and its tracestate
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5367,6 +5368,13 @@ func (x *ExtendedSignal) GetSender() []byte {
 		return x.Sender
 	}
 	return nil
+}
+
+func (x *ExtendedSignal) GetTraceContext() string {
+	if x != nil {
+		return x.TraceContext
+	}
+	return ""
 }
 
 type SignalResponse struct {
@@ -7090,12 +7098,13 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x03 \x01(\fR\x05value\x129\n" +
-	"\bextended\x18\x14 \x01(\v2\x1d.escapement.v1.ExtendedSignalR\bextended\"d\n" +
+	"\bextended\x18\x14 \x01(\v2\x1d.escapement.v1.ExtendedSignalR\bextended\"\x89\x01\n" +
 	"\x0eExtendedSignal\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
 	"\x05start\x18\x03 \x01(\fR\x05start\x12\x16\n" +
-	"\x06sender\x18\x04 \x01(\fR\x06sender\"8\n" +
+	"\x06sender\x18\x04 \x01(\fR\x06sender\x12#\n" +
+	"\rtrace_context\x18\x05 \x01(\tR\ftraceContext\"8\n" +
 	"\x0eSignalResponse\x12\x10\n" +
 	"\x03run\x18\x14 \x01(\fR\x03run\x12\x14\n" +
 	"\x05again\x18\x15 \x01(\bR\x05again\"\"\n" +

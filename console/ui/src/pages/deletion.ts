@@ -37,7 +37,7 @@ export const deleteRun = (id: string): Promise<boolean> =>
 
 // deleteButton returns the Delete button of a run's page, if the run can be deleted.
 export function deleteButton(run: Run): Kids {
-  if (!isFinal(run) || run.parent || !can('delete')) return null;
+  if (!isFinal(run) || run.step || !can('delete')) return null;
   const remove = async (): Promise<void> => {
     if (await deleteRun(run.id)) go(to('runs'), true);
   };

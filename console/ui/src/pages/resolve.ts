@@ -59,7 +59,7 @@ function ResolveForm({ run, reload, close }: { run: Run; reload: () => unknown; 
       const { continued } = await call<ResolvedRun>('POST', `runs/${run.id}/resolve`, { result: result.value });
       close();
       const { parent } = run;
-      if (parent) {
+      if (parent && run.step) {
         const outcome = t(continued ? 'Step resolved. The workflow continues.' : 'Step resolved. The workflow was not retried.');
         toast(outcome, { text: t('View run'), run: () => go(to('runs', parent)) });
       } else toast(t('Run resolved'));
@@ -84,8 +84,8 @@ function ResolveForm({ run, reload, close }: { run: Run; reload: () => unknown; 
     dialogBody(
       facts(['Task', h('span.id.break', run.task)], ['Run', h('span.id', short(run.id))]),
       h('p', t('The run will count as succeeded with this result, without executing. Confirm first that its work was done. This cannot be undone.')),
-      run.parent && h('p', t('Its workflow then continues, unless the retry would be rejected or needs confirmation.')),
-      run.parent && h('p', t('If the workflow was compensated, that did not cover this step: revert its work yourself.')),
+      run.step && h('p', t('Its workflow then continues, unless the retry would be rejected or needs confirmation.')),
+      run.step && h('p', t('If the workflow was compensated, that did not cover this step: revert its work yourself.')),
       h('label.block', t('Result'), h('small', t('JSON; leave it empty if the task has no result')), h('span.field', editor), result.error && h('small.c-ruby', result.error)),
       error.value && h('div', { role: 'alert' }, note('ruby', 'failed', error.value)),
     ),

@@ -60,7 +60,7 @@ export function retryWithPlan(id: string): Promise<boolean> {
 
 // retryPlanButton returns the button that shows what a retry of a workflow would do.
 export function retryPlanButton(run: Run, reload: () => unknown): Kids {
-  const awaitsRetry = !!run.paused_until || (!run.parent && ['failed', 'canceled'].includes(run.state));
+  const awaitsRetry = !!run.paused_until || (!run.step && ['failed', 'canceled'].includes(run.state));
   return !!run.steps && awaitsRetry && button(t('View retry plan'), () => withPlan(run.id, showPlan).then(reload));
 }
 

@@ -19,7 +19,7 @@ const unsuccessful = ['failed', 'canceled', 'expired', 'skipped'];
 // retryStepsButton returns the button that retries a workflow with the steps that the user selects.
 export function retryStepsButton(run: Run, reload: () => unknown): Kids {
   const open = () => dialog(t('Retry this workflow?'), (close) => h(RetryStepsForm, { run, reload, close }));
-  const resumable = !!run.paused_until || (!!run.steps && !run.parent && !run.undone && unsuccessful.includes(run.state));
+  const resumable = !!run.paused_until || (!!run.steps && !run.step && !run.undone && unsuccessful.includes(run.state));
   return resumable && can('retry') && button(t('Retry steps …'), open);
 }
 
@@ -46,7 +46,7 @@ async function findRetryable(workflow: Run, signal: AbortSignal, unknownOnly = f
 
   const found: RetryableStep[] = [];
   for (const step of steps) {
-    if (step.undo && !workflow.parent) continue; // retried from the list of failed cleanup steps
+    if (step.undo && !workflow.step) continue; // retried from the list of failed cleanup steps
 
     const path = step.step ?? step.task;
     const retryable = !unknownOnly && !step.finally && !step.undo && unsuccessful.includes(step.state);

@@ -80,7 +80,7 @@ export function Run({ id }: { id: string }) {
         h('div.section-head', h('h2', t('Attempts')), attempts.length > 1 && h('span.small.faint', t('A break in a bar marks a compressed time span.'))),
         h(Timeline, { run: r, attempts: attempts.slice(-12), end }),
       ),
-    can('read_input') && !r.parent && h(Streams, { key: `streams ${r.id}`, id: r.id, final: isFinal(r) }),
+    can('read_input') && !r.step && h(Streams, { key: `streams ${r.id}`, id: r.id, final: isFinal(r) }),
     can('read_input') && h(Log, { key: r.id, id: r.id, final: isFinal(r) }),
     h(
       'div.cols.section',
@@ -133,7 +133,7 @@ export function retryButton(r: Answer, reload: () => unknown): Kids {
   return (
     ['failed', 'retrying', 'scheduled', 'expired', 'canceled', 'paused_on_failure'].includes(kindOf(r)) &&
     !(r.undone && isFinal(r)) &&
-    !(r.parent && isFinal(r) && !isFailedCleanup(r)) && // it is retried with its run
+    !(r.step && isFinal(r) && !isFailedCleanup(r)) && // it is retried with its run
     can('retry') &&
     button(t(isFinal(r) || r.paused_until ? 'Retry' : 'Run now'), r.outcome_unknown ? confirmRetry : retry, { kind: 'primary', icon: 'retry', 'data-key': 'r' })
   );
@@ -170,7 +170,7 @@ function acts(r: Answer, data: Data<Answer>): Kids[] {
         { icon: 'x' },
       ),
     isFinal(r) &&
-      !r.parent &&
+      !r.step &&
       can('enqueue') &&
       button(t('Run again …'), () => ask(t('Run again?'), t('This enqueues a new run with the same input and options.'), t('Enqueue'), () => runAgain(r.id), false, runCall(r.id, 'again, err := s.RunAgain(ctx, id)', 'again')), { icon: 'play' }),
     deleteButton(r),
@@ -276,7 +276,8 @@ function Around({ run: r }: { run: Answer }) {
             }),
           ),
         ),
-      r.parent && h('li', mark('running'), h('span', tx('Step {step} of {run}', { step: h('b', r.step), run: runID(r.parent) }))),
+      r.parent &&
+        h('li', mark('running'), h('span', r.step ? tx('Step {step} of {run}', { step: h('b', r.step), run: runID(r.parent) }) : tx('Started by workflow {run}', { run: runID(r.parent) }))),
       h('li.here', mark(kindOf(r)), h('b', t('This run'))),
       skipped.length > 0 &&
         h('li', mark('warn'), h('span', tn('{n} tick skipped because of this run', '{n} ticks skipped because of this run', skipped.length), `: ${skipped.slice(-3).map(k => clock(ms(k.at))).join(', ')}`)),

@@ -93,7 +93,7 @@ func TestCombinations_FirstSeed(t *testing.T) { runSeed(t, 1) }
 
 // wantedCoverage lists events that the default seeds must produce, because their checkers
 // would otherwise pass without checking anything.
-var wantedCoverage = []string{"awaited replies", "stored replies", "stored rejections", "replayed Now and Signal.Step", "omitted log lines", "broken workers", "moves", "deletions", "expiries", "changed runs", "replayed branches"}
+var wantedCoverage = []string{"awaited replies", "stored replies", "stored rejections", "replayed Now and Signal.Step", "omitted log lines", "broken workers", "moves", "deletions", "expiries", "changed runs", "replayed branches", "replayed Start"}
 
 // These seeds have found bugs. Changing how plans are drawn changes what they do, so
 // each bug also has a test of its own.

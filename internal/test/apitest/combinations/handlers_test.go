@@ -77,6 +77,7 @@ func (w *world) handlers(p *process) []scheduler.Option {
 	}
 	return []scheduler.Option{
 		work,
+		scheduler.WithHandler(errand, w.runErrand),
 		scheduler.WithHandler(flowTask, func(ctx context.Context, in input) (result, error) { return w.workflow(ctx, p, in) }),
 		scheduler.WithBatch(batchTask, p.batchSize, p.batchWait, func(ctx context.Context, ins []input) ([]result, error) { return w.batch(ctx, p, ins) }),
 	}
@@ -281,6 +282,10 @@ func (w *world) runSteps(ctx context.Context, x *execution) error {
 	if err := w.beginWorkflow(ctx, x); err != nil {
 		return err
 	}
+	awaitErrand, err := w.startErrand(ctx, x)
+	if err != nil {
+		return err
+	}
 	for i, s := range x.call.steps {
 		w.logPosition(ctx, x)
 		name := fmt.Sprint("step ", i)
@@ -336,6 +341,9 @@ func (w *world) runSteps(ctx context.Context, x *execution) error {
 		if err := finish(); err != nil {
 			return err
 		}
+	}
+	if err := awaitErrand(); err != nil {
+		return err
 	}
 	w.logPosition(ctx, x)
 	return nil

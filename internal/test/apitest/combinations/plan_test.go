@@ -84,6 +84,7 @@ type call struct {
 	await     bool  // whether the act waits for the child
 	steps     []step
 	branches  bool  // see [branchGroup]
+	errand    bool  // see [world.startErrand]
 	continues *call // see [scheduler.Task.ContinueAsNew]
 }
 
@@ -168,6 +169,7 @@ func newPlan(seed uint64) *plan {
 	p.drawRunChanges(seed)
 	p.drawBranches(seed)
 	p.drawEditions(seed)
+	p.drawErrands(seed)
 	return p
 }
 

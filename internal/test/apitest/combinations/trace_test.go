@@ -100,6 +100,7 @@ type execution struct {
 
 	appended  bool // Append accepted all its chunks
 	replay    replayTrace
+	errand    scheduler.RunID // see [world.startErrand]
 	sequences []replayedSequence
 
 	busy    []span // the periods outside of waits

@@ -261,7 +261,7 @@ func (r *release) queueOptions() (opts []scheduler.Option) {
 
 func (w *world) startNode(i int) (err error) {
 	p, opts := w.newProcess(w.hosts[i])
-	declarations := append(w.handlers(p), scheduler.WithTasks(workTask.Name(), batchTask.Name(), flowTask.Name()))
+	declarations := append(w.handlers(p), scheduler.WithTasks(workTask.Name(), batchTask.Name(), flowTask.Name(), errand.Name()))
 	declarations = append(declarations, w.release.queueOptions()...)
 	for name, t := range w.release.tenants {
 		declarations = append(declarations, scheduler.WithTenant(name, t))
@@ -441,6 +441,9 @@ func (w *world) list() (live []*run) {
 	}
 	w.locked(func() {
 		for _, v := range slices.Backward(all) {
+			if v.Task == errand.Name() {
+				continue
+			}
 			r := w.runLocked(v.ID)
 			if r.last = v; !v.Parent.IsZero() {
 				r.parent = w.runLocked(v.Parent)
