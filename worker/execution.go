@@ -28,7 +28,6 @@ type Execution struct {
 	state      executionState
 	hasSlot    bool
 	lost       bool                       // its lease was revoked
-	counted    bool                       // the scheduler counts it until it is reported; see awaitsReport
 	yields     int32                      // calls of Yield that have not resumed
 	waiter     *slotWaiter                // set while queued for a slot
 	permit     *releasedConcurrencyPermit // from the latest Yield; nil if there was none

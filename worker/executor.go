@@ -278,8 +278,11 @@ func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Exec
 
 	p.slots.release(x, now.at)
 
-	if rep.Outcome == 0 && x.counted {
-		rep = stoppedReport(x.run.ID, x.fence, now)
+	if x.lost && p.counted[x] {
+		delete(p.counted, x)
+		if rep.Outcome == 0 {
+			rep = stoppedReport(x.run.ID, x.fence, now)
+		}
 	}
 	switch {
 	case rep.Outcome == 0:

@@ -65,6 +65,7 @@ type Pool struct {
 	changed chan struct{} // see waitFor; nil without waiters
 
 	live       map[uint64]*Execution // assigned and not yet acknowledged, by fence
+	counted    map[*Execution]bool   // canceled handlers that are running; see awaitsReport
 	seen       recentFencingTokens
 	delayed    delayQueue
 	ready      readyQueue
@@ -110,6 +111,7 @@ func New(cfg Config) (*Pool, error) {
 		closed:     make(chan struct{}),
 		ended:      make(chan struct{}),
 		live:       make(map[uint64]*Execution),
+		counted:    make(map[*Execution]bool),
 	}
 
 	p.slots = slotManager{limit: cfg.Slots, reserved: reservedOf(cfg.Slots), lostBy: make(map[string]int), batchVacancies: make(map[string]int)}
@@ -316,12 +318,15 @@ func (p *Pool) Cancel(run store.RunID, fence uint64, cause error) {
 		p.mu.Unlock()
 		return
 	}
-	x.counted = x.counted || counted
 
 	if x.state != stateRunning {
 		p.dropLocked(x, unstarted(cause), now)
 		p.mu.Unlock()
 		return
+	}
+
+	if counted {
+		p.counted[x] = true
 	}
 
 	// The handler occupies a slot that the scheduler no longer counts, so reduce

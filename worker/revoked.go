@@ -41,7 +41,7 @@ func (p *Pool) yieldCanceled(x *Execution, back <-chan struct{}) {
 	}
 
 	p.mu.Lock()
-	counted := x.counted && x.state == stateRunning
+	counted := p.counted[x]
 	p.mu.Unlock()
 	if counted {
 		ctx, cancel := context.WithTimeout(p.writes, store.StopTimeout)
