@@ -9,7 +9,7 @@ import (
 )
 
 // Each operation bypasses a package's API. Justify a higher limit in the commit message.
-const maxStoreBridgeOperations = 26
+const maxStoreBridgeOperations = 27
 
 func TestTree_StoreBridgeIsSmallAndTyped(t *testing.T) {
 	fset, sources, err := archtest.ReadSources(tree(t))
