@@ -287,14 +287,30 @@ release-check: ## run the checks that CI leaves out, or only STEPS
 
 .PHONY: compat
 compat: ## fail on changes that break a release in BASELINE
+	@$(MAKE) --no-print-directory --keep-going compat-contracts compat-behavior compat-self-test
+
+.PHONY: compat-newest
+compat-newest: ## like compat, with few programs and for the newest release only, which passed it for the others
+	@$(MAKE) --no-print-directory --keep-going compat-contracts compat-behavior BASELINE=$(RELEASE) PROGRAMS=50
+
+.PHONY: compat-contracts
+compat-contracts: ## compare the APIs, metrics, log replay and frozen files with each release in BASELINE
 	@status=0; for release in $(BASELINE); do \
 		echo "compare with $$release"; \
 		$(GO) -C scripts/compat run . -repo "$(CURDIR)" -baseline $$release || status=1; \
 	done; exit $$status
 
-.PHONY: compat-newest
-compat-newest: ## like compat, for the newest release only, which passed it for the others
-	@$(MAKE) --no-print-directory compat BASELINE=$(RELEASE)
+PROGRAMS ?= 1000
+BEHAVIOR := $(GO) -C scripts/compat run ./behavior -repo "$(CURDIR)"
+
+.PHONY: compat-behavior
+compat-behavior: ## compare what PROGRAMS generated programs do with the newest release and the working tree or CANDIDATE, starting at SEED
+	@echo "compare behavior with $(RELEASE)"
+	@$(BEHAVIOR) -baseline $(RELEASE) -candidate '$(CANDIDATE)' -seed $(or $(SEED),1) -programs $(PROGRAMS)
+
+.PHONY: compat-self-test
+compat-self-test: ## verify that those programs find the known regressions of 0.10.0
+	@$(BEHAVIOR) -self-test -programs 2000
 
 .PHONY: replay
 replay: ## verify that logs of older builds replay identically

@@ -1,0 +1,96 @@
+package main
+
+import (
+	"slices"
+	"strings"
+)
+
+// An intendedDifference is a change of behavior that a release documents.
+type intendedDifference struct {
+	name string
+
+	// excuses reports whether the change explains a difference. It must recognize
+	// both the situation and the new behavior, from the plan and the traces, and
+	// never from the seed. What it excuses hides the rest of that program.
+	excuses func(*difference) bool
+}
+
+// intendedDifferences lists the changes since each baseline.
+var intendedDifferences = map[string][]intendedDifference{
+	"d1b01c80": {
+		{"a started run keeps its input when a tick merges into it", keepsStartedInput},
+		{"schedule_older_run reports a run that kept its input", reportsKeptInput},
+		{"schedule_older_run ignores an executing run", ignoresExecutingRun},
+		{"missed ticks run in the order of their times", ordersMissedTicks},
+		{"all missed ticks wait for a deploy's declarations, and so can start a nanosecond earlier", skipsRefreshOfMissedTick},
+		{"a line with a quarter of the slots does not overtake a queue with a low limit", shieldsLimitedQueue},
+	},
+
+	// Only the self-test compares with 0.9.0, so this list is incomplete.
+	"ccd718cc": {
+		{"later runs overtake a backlog, which can take a third longer", overtakesWithinAThird},
+	},
+}
+
+// intendedSince returns the changes since a commit, given by its full hash.
+func intendedSince(baseline string) []intendedDifference {
+	for commit, list := range intendedDifferences {
+		if strings.HasPrefix(baseline, commit) {
+			return list
+		}
+	}
+	return nil
+}
+
+func keepsStartedInput(d *difference) bool {
+	return slices.ContainsFunc(slices.Concat(d.missing, d.extra), d.onlyBaselineReplacesInput)
+}
+
+func reportsKeptInput(d *difference) bool {
+	return d.extraWarning.Kind == "schedule_older_run" && all(d.extraWarning.Subjects, func(schedule string) bool {
+		return slices.ContainsFunc(d.baseline.unfinished(d.at), func(e event) bool {
+			return e.Schedule == schedule && d.onlyBaselineReplacesInput(e)
+		})
+	})
+}
+
+func ignoresExecutingRun(d *difference) bool {
+	return d.missingWarning.Kind == "schedule_older_run" && all(d.missingWarning.Subjects, func(schedule string) bool {
+		return slices.ContainsFunc(d.baseline.executing(d.at), func(e event) bool { return e.belongsTo(schedule) })
+	})
+}
+
+func ordersMissedTicks(d *difference) bool {
+	return d.startsInstead(func(early, late event) bool {
+		outage := d.outageOf(early)
+		return outage != nil && outage == d.outageOf(late) && early.Schedule != late.Schedule && early.Tick < late.Tick
+	})
+}
+
+// A declaration delays the runs that already exist by a nanosecond.
+func skipsRefreshOfMissedTick(d *difference) bool {
+	return len(d.missing) == 0 && len(d.extra) > 0 && all(d.extra, func(e event) bool {
+		e.At++
+		return isCall(e) && d.outageOf(e) != nil && slices.Contains(d.baseline.Events, e)
+	})
+}
+
+func shieldsLimitedQueue(d *difference) bool {
+	return d.startsInstead(func(shielded, overtaking event) bool {
+		held := filter(d.baseline.executing(d.at), func(e event) bool { return e.Tenant == overtaking.Tenant })
+		line := filter(held, func(e event) bool { return e.Queue == overtaking.Queue && e.Priority == overtaking.Priority })
+		holdsQuarter := 4*len(line) >= min(len(held)+1, d.plan.releaseAt(d.at).Slots)
+		competes := shielded.Tenant == overtaking.Tenant && shielded.Queue != overtaking.Queue
+		return competes && holdsQuarter && d.plan.hasLowLimit(shielded.Queue, d.at)
+	})
+}
+
+func overtakesWithinAThird(d *difference) bool {
+	return overtakes(d) && len(d.slowedBacklogs(4.0/3)) == 0
+}
+
+func overtakes(d *difference) bool {
+	return d.plan.releaseAt(d.at).Slots >= 4 && d.startsInstead(func(later, earlier event) bool {
+		return later.Tenant == earlier.Tenant && jobName(later.Input) != jobName(earlier.Input)
+	})
+}

@@ -1,0 +1,130 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+)
+
+// differ returns the first difference between two traces that begin alike.
+func differ(t *testing.T, p *plan, common []event, baseline, candidate trace) *difference {
+	t.Helper()
+	baseline.Events, candidate.Events = slices.Concat(common, baseline.Events), slices.Concat(common, candidate.Events)
+	d := new(comparison).compare(p, []trace{sorted(baseline)}, sorted(candidate)).difference
+	if d == nil {
+		t.Fatal("the traces do not differ")
+	}
+	return d
+}
+
+// wantExcused checks whether any change since 0.10.0 excuses d.
+func wantExcused(t *testing.T, situation string, d *difference, want bool) {
+	t.Helper()
+	got := slices.ContainsFunc(intendedSince("d1b01c80e5d4"), func(i intendedDifference) bool { return i.excuses(d) })
+	if got != want {
+		t.Errorf("%s: excused = %v, want %v", situation, got, want)
+	}
+}
+
+func programWith(r release, later ...action) *plan {
+	return &plan{Actions: append([]action{{Kind: deploy, Release: &r}}, later...), End: 10 * time.Hour}
+}
+
+func tickCall(at time.Duration, schedule string, tick time.Duration, input string) event {
+	e := called(at, input)
+	e.Run, e.Schedule, e.Tick = schedule+"@"+tick.String(), schedule, tick
+	return e
+}
+
+func queueCall(at time.Duration, queue, input string) event {
+	e := called(at, input)
+	e.Queue = queue
+	return e
+}
+
+func returnOf(call event, at time.Duration) event {
+	call.At, call.Kind = at, handlerReturned
+	return call
+}
+
+func TestIntended_StartedRunKeepsItsInput(t *testing.T) {
+	p := programWith(release{Slots: 1})
+	start := tickCall(1, "s", 1, "old")
+	started := []event{start, returnOf(start, 2)}
+	old, replaced := traceOf(tickCall(5, "s", 1, "old")), traceOf(tickCall(5, "s", 1, "new"))
+
+	wantExcused(t, "kept", differ(t, p, started, replaced, old), true)
+	wantExcused(t, "replaced", differ(t, p, started, old, replaced), false)
+	wantExcused(t, "not started", differ(t, p, nil, replaced, old), false)
+	wantExcused(t, "only later", differ(t, p, started, old, traceOf(tickCall(6, "s", 1, "old"))), false)
+	wantExcused(t, "reported", differ(t, p, started, replaced, old.warning(3, "schedule_older_run", "s")), true)
+	wantExcused(t, "another is reported", differ(t, p, started, replaced, old.warning(3, "schedule_older_run", "s", "other")), false)
+
+	if !replacesInput(differ(t, p, started, old, replaced)) || replacesInput(differ(t, p, started, replaced, old)) {
+		t.Error("the self-test does not tell the regression from its repair")
+	}
+}
+
+func TestIntended_ExecutingRunIsNotReported(t *testing.T) {
+	p := programWith(release{Slots: 1})
+	start, reported := tickCall(1, "s", 1, "old"), trace{}.warning(3, "schedule_older_run", "s")
+
+	wantExcused(t, "executing", differ(t, p, []event{start, returnOf(start, 4)}, reported, trace{}), true)
+	wantExcused(t, "its step is executing", differ(t, p, []event{called(1, "step/"+start.Run)}, reported, trace{}), true)
+	wantExcused(t, "waiting", differ(t, p, []event{start, returnOf(start, 2)}, reported, trace{}), false)
+	wantExcused(t, "another kind", differ(t, p, []event{start}, trace{}.warning(3, "schedule_failing", "s"), trace{}), false)
+}
+
+func TestIntended_MissedTicksKeepTheirOrder(t *testing.T) {
+	p := programWith(release{Slots: 1}, action{At: 10, Kind: deploy, Release: &release{Slots: 1}})
+	starts := []event{{Kind: actionReturned, Action: deploy}, {At: 20, Kind: actionReturned, Action: deploy}}
+	calls := func(schedule string, tick time.Duration) trace { return traceOf(tickCall(30, schedule, tick, "x")) }
+
+	wantExcused(t, "earlier first", differ(t, p, starts, calls("b", 12), calls("a", 11)), true)
+	wantExcused(t, "later first", differ(t, p, starts, calls("a", 11), calls("b", 12)), false)
+	wantExcused(t, "one schedule", differ(t, p, starts, calls("a", 12), calls("a", 11)), false)
+	wantExcused(t, "not missed", differ(t, p, starts, calls("b", 22), calls("a", 21)), false)
+	wantExcused(t, "a nanosecond earlier", differ(t, p, starts, calls("a", 11), traceOf(tickCall(29, "a", 11, "x"))), true)
+	wantExcused(t, "still earlier", differ(t, p, starts, calls("a", 11), traceOf(tickCall(25, "a", 11, "x"))), false)
+	wantExcused(t, "lost", differ(t, p, starts, calls("a", 11), trace{}), false)
+}
+
+func TestIntended_LimitedQueueIsNotOvertaken(t *testing.T) {
+	limit := func(n int) *plan { return programWith(release{Slots: 4, Queues: map[string]queue{"bulk": {Limit: n}}}) }
+	busyWith := func(queue string) []event {
+		return []event{queueCall(1, queue, "x/0"), queueCall(1, queue, "x/1"), queueCall(1, queue, "x/2")}
+	}
+	backlog, later := traceOf(queueCall(2, "bulk", "backlog/0")), traceOf(queueCall(2, "default", "later/0"))
+
+	wantExcused(t, "the line has its quarter", differ(t, limit(2), busyWith("default"), later, backlog), true)
+	wantExcused(t, "the line has no slot", differ(t, limit(2), busyWith("other"), later, backlog), false)
+	wantExcused(t, "a high limit", differ(t, limit(3), busyWith("default"), later, backlog), false)
+	wantExcused(t, "no limit", differ(t, limit(0), busyWith("default"), later, backlog), false)
+	wantExcused(t, "overtaken", differ(t, limit(2), busyWith("default"), backlog, later), false)
+}
+
+func TestSelfTest_TellsAStarvedBacklogFromOvertaking(t *testing.T) {
+	bulk := action{Kind: enqueue, Count: 20, Call: call{Job: "backlog", Options: options{Queue: "bulk"}}}
+	r := release{Slots: 4, Queues: map[string]queue{"bulk": {Limit: 1}}}
+	var started []event
+	for i := range bulk.Count - 1 {
+		started = append(started, queueCall(0, "bulk", fmt.Sprint("backlog/", i)))
+	}
+	overtakenUntil := func(p *plan, end time.Duration) *difference {
+		return differ(t, p, started,
+			traceOf(queueCall(9*time.Minute, "bulk", "backlog/last")),
+			traceOf(queueCall(9*time.Minute, "default", "later/0"), queueCall(end, "bulk", "backlog/last")))
+	}
+
+	if d := overtakenUntil(programWith(r, bulk), 12*time.Minute); !overtakesWithinAThird(d) || starvesLimitedQueue(d) {
+		t.Error("a third longer counts as a regression")
+	}
+	if d := overtakenUntil(programWith(r, bulk), time.Hour); overtakesWithinAThird(d) || !starvesLimitedQueue(d) {
+		t.Error("an hour instead of nine minutes does not count as a regression")
+	}
+	paused := programWith(r, bulk, action{At: 10 * time.Minute, Kind: pauseQueue, Target: "bulk"})
+	if starvesLimitedQueue(overtakenUntil(paused, time.Hour)) {
+		t.Error("a pause counts as a regression")
+	}
+}

@@ -1,0 +1,158 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// This file has the terms in which intended differences and known regressions are described.
+
+// reversed returns the difference with the builds exchanged.
+func (d *difference) reversed() *difference {
+	return &difference{
+		plan: d.plan, baseline: d.candidate, candidate: d.baseline, at: d.at,
+		missing: d.extra, extra: d.missing, missingWarning: d.extraWarning, extraWarning: d.missingWarning,
+	}
+}
+
+// startsInstead reports whether the candidate calls a handler where the baseline
+// calls another, and match accepts the two calls.
+func (d *difference) startsInstead(match func(candidate, baseline event) bool) bool {
+	for _, got := range filter(d.extra, isCall) {
+		for _, want := range filter(d.missing, isCall) {
+			if got.Run != want.Run && match(got, want) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// onlyBaselineReplacesInput reports whether the scheduled run of e started before
+// the difference, and later gets another input only in the baseline.
+func (d *difference) onlyBaselineReplacesInput(e event) bool {
+	i := slices.IndexFunc(between(d.baseline.Events, 0, d.at), func(call event) bool { return isCall(call) && call.Run == e.Run })
+	if i < 0 || e.Schedule == "" {
+		return false
+	}
+	replaced := func(later event) bool { return later.Run == e.Run && later.Input != d.baseline.Events[i].Input }
+	return slices.ContainsFunc(d.baseline.Events, replaced) && !slices.ContainsFunc(d.candidate.Events, replaced)
+}
+
+// outageOf returns the deploy during whose downtime the tick of e was missed, or nil.
+func (d *difference) outageOf(e event) *action {
+	starts := filter(d.baseline.Events, func(e event) bool { return e.Action == deploy })
+	for i := range d.plan.Actions {
+		a := &d.plan.Actions[i]
+		if a.Kind != deploy || len(starts) == 0 {
+			continue
+		}
+		if e.Schedule != "" && a.At <= e.Tick && e.Tick <= starts[0].At {
+			return a
+		}
+		starts = starts[1:]
+	}
+	return nil
+}
+
+// slowedBacklogs returns the enqueues whose runs take the candidate over factor
+// times as long to start, beyond the time for which its extra calls hold their slots.
+// It omits those that an operator or a deploy may have held up.
+func (d *difference) slowedBacklogs(factor float64) (slowed []action) {
+	var longest time.Duration
+	for _, e := range d.extra {
+		j := d.plan.Jobs[jobName(e.Input)]
+		longest = max(longest, time.Duration(float64(j.Work)*(1+j.Spread)))
+	}
+
+	for _, a := range d.plan.Actions {
+		if a.Kind != enqueue {
+			continue
+		}
+		allowed := a.At + time.Duration(factor*float64(d.baseline.allStarted(a, d.plan.End)-a.At)) + longest
+		disturbs := func(other action) bool {
+			return other.Kind != enqueue && d.at < other.At && other.At <= allowed
+		}
+		if d.candidate.allStarted(a, d.plan.End) > allowed && !slices.ContainsFunc(d.plan.Actions, disturbs) {
+			slowed = append(slowed, a)
+		}
+	}
+	return slowed
+}
+
+// allStarted returns when the last run of an enqueue was first called, or end if one never was.
+func (t trace) allStarted(enqueued action, end time.Duration) time.Duration {
+	started := make(map[string]bool)
+	for _, e := range t.Events {
+		if isCall(e) && jobName(e.Input) == enqueued.Call.Job {
+			started[e.Input] = true
+		}
+		if len(started) == enqueued.Count {
+			return e.At
+		}
+	}
+	return end
+}
+
+// executing returns the calls that began before a time, and have not returned by then.
+func (t trace) executing(at time.Duration) []event { return t.callsWithout(handlerReturned, at) }
+
+// unfinished returns the calls before a time whose runs have not finished by then.
+func (t trace) unfinished(at time.Duration) []event { return t.callsWithout(stateReached, at) }
+
+func (t trace) callsWithout(end eventKind, at time.Duration) (calls []event) {
+	for _, e := range between(t.Events, 0, at+1) {
+		switch {
+		case e.Kind == end:
+			calls = slices.DeleteFunc(calls, func(call event) bool { return call.Run == e.Run })
+		case isCall(e) && e.At < at && e.Task != inlineTask:
+			calls = append(calls, e)
+		}
+	}
+	return calls
+}
+
+// releaseAt returns the release that was last deployed before a time.
+func (p *plan) releaseAt(at time.Duration) (r *release) {
+	for _, a := range p.Actions {
+		if a.Kind == deploy && a.At <= at {
+			r = a.Release
+		}
+	}
+	return r
+}
+
+// queueAt returns a queue's settings at a time. It ignores pruning.
+func (p *plan) queueAt(name string, at time.Duration) (q queue) {
+	var declared queue
+	for _, a := range p.Actions {
+		switch {
+		case a.At > at:
+		case a.Kind == setQueue && a.Target == name:
+			q = a.Queue
+		case a.Kind == deploy:
+			if next, ok := a.Release.Queues[name]; ok && next != declared {
+				q, declared = next, next
+			}
+		}
+	}
+	return q
+}
+
+// hasLowLimit reports whether a queue is limited to half the slots or fewer.
+func (p *plan) hasLowLimit(name string, at time.Duration) bool {
+	limit := p.queueAt(name, at).Limit
+	return limit > 0 && limit <= p.releaseAt(at).Slots/2
+}
+
+// belongsTo reports whether e concerns a run of the schedule, or a step of one.
+func (e event) belongsTo(schedule string) bool {
+	return e.Schedule == schedule || strings.Contains(e.Input, "/"+schedule+"@")
+}
+
+func isCall(e event) bool { return e.Kind == handlerCalled }
+
+func all[T any](values []T, f func(T) bool) bool {
+	return !slices.ContainsFunc(values, func(v T) bool { return !f(v) })
+}
