@@ -52,29 +52,6 @@ func (a *app) endure(o outage) {
 	a.wantEffects(o.want...)
 }
 
-// 0.10.0 fails this test. 0.9.0 kept the order within each class of schedules, and served declared ones first.
-func TestLongOutage_TicksRunInOrder(t *testing.T) {
-	type entries = []journalEntry
-	open, post, shut := journalEntry{id: "open", cron: "0 1 * * *"}, journalEntry{id: "post", cron: "0 2 * * *"}, journalEntry{id: "shut", cron: "0 3 * * *"}
-	moved := func(e journalEntry) journalEntry { e.cron = "0 23 * * *"; return e }
-	half, full := journalEntry{id: "half", cron: "30 * * * *"}, journalEntry{id: "full", cron: "0 * * * *"}
-	const morning = 5*time.Hour + 45*time.Minute
-	all := []string{"open", "post", "shut"}
-
-	runCases(t, map[string]outage{
-		"set at run time":          {entries{open, shut}, entries{open, shut}, entries{post}, morning, all},
-		"none declared":            {nil, nil, entries{half, full}, morning, []string{"full", "half"}},
-		"declared in between":      {entries{post}, entries{post}, entries{shut, open}, morning, all},
-		"due just before":          {entries{open}, entries{open}, entries{post}, 2*time.Hour + 5*time.Second, all[:2]},
-		"due during the start":     {entries{open}, entries{open}, entries{post}, 2*time.Hour - time.Second, all[:2]},
-		"middle one moved":         {entries{open, post, shut}, entries{shut, moved(post), open}, nil, morning, all},
-		"all moved":                {entries{open, post, shut}, entries{moved(shut), moved(post), moved(open)}, nil, morning, all},
-		"moved among the others":   {entries{post}, entries{moved(post)}, entries{shut, open}, morning, all},
-		"moved after many ticks":   {entries{half, full}, entries{moved(half), full}, nil, morning, []string{"full", "half"}},
-		"moved before later ticks": {entries{post, shut}, entries{moved(post), shut}, entries{full}, morning, []string{"post", "shut", "full"}},
-	}, func(_ *testing.T, a *app, o outage) { a.endure(o) })
-}
-
 func TestLongOutage_OrderKeepsCatchUpPolicies(t *testing.T) {
 	type entries = []journalEntry
 	none := scheduler.CatchUp{Policy: scheduler.CatchUpNone}

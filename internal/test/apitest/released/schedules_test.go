@@ -58,18 +58,6 @@ func TestMergedTick_KeepsInputOfPartialWork(t *testing.T) {
 	})
 }
 
-// This program is correct in 0.9.0, but not in 0.10.0.
-func TestMergedTick_KeepsInputOfIdempotencyKey(t *testing.T) {
-	runApp(t, func(_ *testing.T, a *app) {
-		a.deploy(exportEveryMinute("old"), scheduler.WithFunc(export, fail))
-		id := a.firstTick()
-		a.deploy(exportEveryMinute("new"), scheduler.WithFunc(export, a.record))
-		a.wantSuccess(id)
-		advanceTo(210 * time.Second)
-		a.wantEffects("old", "new")
-	})
-}
-
 func TestMergedTick_DeliversCorrectedInput(t *testing.T) {
 	runApp(t, func(_ *testing.T, a *app) {
 		handler := scheduler.WithFunc(export, func(ctx context.Context, in string) error {

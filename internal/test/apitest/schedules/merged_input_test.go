@@ -55,6 +55,20 @@ func TestLongMergedInput_GetsNewRunAfterNextError(t *testing.T) {
 	}
 }
 
+func TestMergedInput_StaysUnderItsIdempotencyKey(t *testing.T) {
+	install(t, "success", func(t *testing.T, in *installation) {
+		in.Scheduler = apitest.Start(t, scheduler.WithDataDir(in.dir), settles("1s"),
+			scheduler.WithFunc(settlement, func(context.Context, string) error { return errors.New("the reply was lost") }))
+		in.until(15)
+		old := in.schedule().Live[0]
+
+		in.release(settles("2s"))
+		in.until(32)
+		apitest.WantState(t, in.Scheduler, old, scheduler.Succeeded)
+		in.wantDone("10 1s", "30 2s")
+	})
+}
+
 func TestMergedInput_ReplacesInputAtLevel9(t *testing.T) {
 	install(t, "held", func(t *testing.T, in *installation) {
 		held := apitest.WithMaxLevel(store.Level9)
