@@ -101,8 +101,9 @@ func (r shopRelease) pay(ctx context.Context, n int) error {
 type orderOutcome struct{ Charges, Refunds, Shipments int }
 
 var (
-	shippedOnce = orderOutcome{Charges: 1, Shipments: 1}
-	refunded    = orderOutcome{Charges: 1, Refunds: 1}
+	shippedOnce  = orderOutcome{Charges: 1, Shipments: 1}
+	chargedTwice = orderOutcome{Charges: 2, Shipments: 1}
+	refunded     = orderOutcome{Charges: 1, Refunds: 1}
 )
 
 // A badDeploy replaces the release good for a weekend.
@@ -135,6 +136,8 @@ var badDeploys = map[string]badDeploy{
 	"rollback to a lower Version": {
 		good: shopRelease{version: 2}, bad: shopRelease{version: 1}, alert: "workflow_incompatible", cause: "payment", otherwise: shippedOnce,
 	},
+	"renamed step":               {bad: shopRelease{chargeName: "pay"}, alert: "workflow_incompatible", cause: "pay", otherwise: chargedTwice},
+	"rollback to before Version": {good: shopRelease{version: 1}, alert: "workflow_incompatible", cause: "payment", otherwise: chargedTwice},
 }
 
 // Paid orders wait for the warehouse when a bad release goes out. All are packed
