@@ -27,7 +27,8 @@ type uncommittedStepBuffer struct {
 
 	renewDeadline, keepDeadline []store.RunID // as in [store.WaitUpdate]
 
-	branches branchStepChanges
+	branches       branchStepChanges
+	droppedCancels []store.RunID // see [StepTracker.cancelIfLastAttemptLocked]
 
 	failedOn        lazySet[string] // goroutines whose failed inline steps are buffered
 	failedOnHandler bool            // one of them is the handler's own
@@ -134,6 +135,7 @@ func (b *uncommittedStepBuffer) discard() (dropped lazySet[store.RunID]) {
 	})
 	b.steps, b.next = b.steps[:b.sent+len(kept)], nil
 	if b.sent == 0 { // otherwise the sent steps may need them
+		b.droppedCancels = append(b.droppedCancels, b.branches.cancel...)
 		b.clearChanges()
 	}
 	return dropped

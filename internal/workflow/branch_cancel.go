@@ -8,6 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // This file cancels the task steps that a canceled branch waits for; see
@@ -90,6 +91,15 @@ func (t *StepTracker) needsCancelLocked(ctx context.Context, id store.RunID) (bo
 		return false, err
 	}
 	return !r.State.Final() && (r.Step.More == nil || !r.Step.More.BranchCanceled), nil
+}
+
+// cancelIfLastAttemptLocked buffers the discarded cancellations again if err may fail the run, so
+// that a manual retry holds those steps.
+func (t *StepTracker) cancelIfLastAttemptLocked(err error) {
+	isLast := worker.IsPermanent(err) || t.run.Failures+1 >= t.run.Spec.Retry.Attempts
+	if b := &t.batch; isLast && !t.attempt.Ended() {
+		b.branches.cancel, b.droppedCancels = append(b.branches.cancel, b.droppedCancels...), nil
+	}
 }
 
 // branchStepChanges holds the buffered fields of a [store.WaitUpdate] with the same names.

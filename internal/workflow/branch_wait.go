@@ -103,8 +103,16 @@ func (s *branchSet) abandonCanceled() {
 	})
 }
 
+// abandonLocked does not write merely to cancel steps. The handler may be about to return an
+// error that its next attempt, which would need those steps, does not repeat.
 func (s *branchSet) abandonLocked(ctx context.Context, ids []store.RunID) error {
-	runs, err := s.tracker.readStepsLocked(ctx, ids)
+	t := s.tracker
+	if t.hasBufferedStepsLocked() {
+		if err := t.flushLocked(ctx); err != nil {
+			return err
+		}
+	}
+	runs, err := t.readStoredLocked(ctx, ids)
 	s.steps.abandonLocked(runs)
 	return err
 }

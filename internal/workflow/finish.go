@@ -106,6 +106,7 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 		t.outcomes.selectCauses(causes, dropped, t.inheritance.inherited, t.history.replaying())
 	}
 	final := t.outcomes.finalize(err, wrapped, dropped)
+	t.cancelIfLastAttemptLocked(final)
 	t.publishBeforeFailingLocked(final)
 	if flushErr := t.flushFinalLocked(ctx); flushErr != nil {
 		// Do not wrap err: if it is permanent, no further attempt would write the

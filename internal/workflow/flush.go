@@ -130,7 +130,12 @@ func (t *StepTracker) updateWaitsLocked(ctx context.Context, u store.WaitUpdate)
 }
 
 func (t *StepTracker) hasBufferedLocked() bool {
-	return len(t.batch.steps)+len(t.batch.resume) > 0 || t.batch.branches.pending() || t.signals.needsFlush() || t.batch.next != nil
+	return t.hasBufferedStepsLocked() || t.batch.branches.pending() || t.batch.next != nil
+}
+
+// hasBufferedStepsLocked reports whether a step has yet to be added, resumed or withdrawn.
+func (t *StepTracker) hasBufferedStepsLocked() bool {
+	return len(t.batch.steps)+len(t.batch.resume) > 0 || t.signals.needsFlush()
 }
 
 // buildCommandLocked builds an AddSteps command from the buffered changes. The data it

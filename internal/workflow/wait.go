@@ -207,6 +207,11 @@ func (t *StepTracker) readStepsLocked(ctx context.Context, ids []store.RunID) ([
 			return nil, err
 		}
 	}
+	return t.readStoredLocked(ctx, ids)
+}
+
+// readStoredLocked is readStepsLocked for steps that are not buffered.
+func (t *StepTracker) readStoredLocked(ctx context.Context, ids []store.RunID) ([]*store.Run, error) {
 	runs := make([]*store.Run, len(ids))
 	for i, id := range ids {
 		r, err := t.log.Step(ctx, t.signals.current(id))

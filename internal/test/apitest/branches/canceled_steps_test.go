@@ -205,6 +205,44 @@ func TestCanceledBranch_DoesNotFailGraph(t *testing.T) {
 	}))...)
 }
 
+// The error comes from the code and not from a step, so the attempt after the fix cancels nothing.
+func TestLongCanceledBranch_KeepsItsStepIfErrorIsRetried(t *testing.T) {
+	onEachHost(t, func(ctx context.Context, f *fixture) (string, error) {
+		delivery := deliver(ctx, carrier)
+		err := scheduler.Sleep(ctx, "pack", time.Minute)
+		if err == nil && !f.deployed.Load() {
+			err = errors.Join(errRefused, delivery.Cancel(ctx))
+		}
+		return "", errors.Join(err, join(ctx, delivery))
+	}, func(f *fixture, _ *depot) {
+		f.start(5 * time.Minute)
+		f.deployed.Store(true)
+		f.Advance(2 * time.Hour)
+		f.wantResult("")
+		f.wantEffects("deliver")
+	})
+}
+
+func TestLongRetry_HoldsStepIfTimeoutFailedWorkflow(t *testing.T) {
+	for name, err := range map[string]error{"permanent error": scheduler.Permanent(errRefused), "last attempt": errRefused} {
+		t.Run(name, func(t *testing.T) {
+			onEachHost(t, func(ctx context.Context, _ *fixture) (string, error) {
+				delivery := spawn(ctx, "delivery", func(ctx context.Context) error {
+					return perform(ctx, "deliver", scheduler.In(time.Hour))
+				})
+				return "", errors.Join(giveUp(ctx, delivery, time.Minute), join(ctx, delivery), err)
+			}, func(f *fixture, _ *depot) {
+				f.start(2*time.Hour, apitest.ExactBackoff(time.Second, 2))
+				if reason := f.latestStep("deliver").Error; !strings.Contains(reason, "its branch was canceled") {
+					f.t.Errorf("got step error %q, want one about the branch", reason)
+				}
+				f.retry()
+				f.wantEffects()
+			})
+		})
+	}
+}
+
 var retryModes = map[string][]scheduler.RunOption{
 	"default": nil,
 	"strict":  {scheduler.StrictRetry()},
@@ -331,9 +369,9 @@ func (f *fixture) explain(id scheduler.RunID) string {
 
 func TestRetry_ResumesStepAfterCrashThatFollowedItsCancellation(t *testing.T) {
 	runWithDepot(t, func(ctx context.Context, f *fixture) (string, error) {
+		pause := scheduler.Timer(ctx, "pause", 2*time.Minute)
 		result, err := cancelOnFailure(carrier)(ctx, f)
-		time.Sleep(time.Minute) // the cancellation was the last write
-		return result, err
+		return result, errors.Join(err, apitest.ErrOf(pause.Wait(ctx))) // the cancellation was the last write
 	}, func(f *fixture, _ *depot) {
 		f.failTimes("pay", 1)
 		f.start(90 * time.Second)
