@@ -81,6 +81,21 @@ func (s *branchSet) cancelStepsLocked(ctx context.Context, b *branch, ids []stor
 	return nil
 }
 
+// cancelUnjoinedSteps is cancelStepsLocked for the canceled branches that get no further turn,
+// because the handler has failed. It does not poll contexts, since a deferred call cancels those
+// at every failure.
+func (s *branchSet) cancelUnjoinedSteps() {
+	if len(s.owned) == 0 || s.stopping() {
+		return
+	}
+	waits := s.wakeups.canceled
+	s.wakeups.canceled = nil
+	s.write(func(ctx context.Context) error {
+		_, err := s.releaseCanceledLocked(ctx, waits)
+		return err
+	})
+}
+
 // needsCancelLocked is false if step id has finished, or an earlier attempt has canceled it.
 func (t *StepTracker) needsCancelLocked(ctx context.Context, id store.RunID) (bool, error) {
 	if t.batch.has(id) {

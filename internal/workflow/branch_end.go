@@ -230,6 +230,7 @@ func (t *StepTracker) JoinBranches(ctx context.Context, err error) error {
 		s.exit()
 	}
 	if !succeeded {
+		s.cancelUnjoinedSteps()
 		return err
 	}
 	s.joinCanceled()

@@ -81,6 +81,21 @@ func (s *branchSet) awaitSteps(ctx context.Context, w *branchWait, ids []store.R
 func (s *branchSet) abandonCanceled() {
 	waits := s.wakeups.takeCanceled()
 	s.admit()
+	if !slices.ContainsFunc(waits, func(w *branchWait) bool { return len(w.steps) > 0 }) {
+		return
+	}
+	s.mustWrite(func(ctx context.Context) error {
+		ids, err := s.releaseCanceledLocked(ctx, waits)
+		if err != nil {
+			return err
+		}
+		return s.abandonLocked(ctx, ids)
+	})
+}
+
+// releaseCanceledLocked releases the steps of canceled waits, buffers the cancellation of those
+// that their branches own, and returns them all.
+func (s *branchSet) releaseCanceledLocked(ctx context.Context, waits []*branchWait) ([]store.RunID, error) {
 	byWait := make([][]store.RunID, len(waits))
 	for i, w := range waits {
 		for _, step := range w.steps {
@@ -88,19 +103,12 @@ func (s *branchSet) abandonCanceled() {
 		}
 		s.steps.release(w)
 	}
-	ids := slices.Concat(byWait...)
-	if len(ids) == 0 {
-		return
-	}
-
-	s.mustWrite(func(ctx context.Context) error {
-		for i, w := range waits {
-			if err := s.cancelStepsLocked(ctx, w.branch, byWait[i]); err != nil {
-				return err
-			}
+	for i, w := range waits {
+		if err := s.cancelStepsLocked(ctx, w.branch, byWait[i]); err != nil {
+			return nil, err
 		}
-		return s.abandonLocked(ctx, ids)
-	})
+	}
+	return slices.Concat(byWait...), nil
 }
 
 // abandonLocked does not write merely to cancel steps. The handler may be about to return an

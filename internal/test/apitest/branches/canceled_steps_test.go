@@ -225,21 +225,27 @@ func TestLongCanceledBranch_KeepsItsStepIfErrorIsRetried(t *testing.T) {
 
 func TestLongRetry_HoldsStepIfTimeoutFailedWorkflow(t *testing.T) {
 	for name, err := range map[string]error{"permanent error": scheduler.Permanent(errRefused), "last attempt": errRefused} {
-		t.Run(name, func(t *testing.T) {
-			onEachHost(t, func(ctx context.Context, _ *fixture) (string, error) {
-				delivery := spawn(ctx, "delivery", func(ctx context.Context) error {
-					return perform(ctx, "deliver", scheduler.In(time.Hour))
+		for _, joins := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", joins: ", joins), func(t *testing.T) {
+				onEachHost(t, func(ctx context.Context, _ *fixture) (string, error) {
+					delivery := deliver(ctx, carrier)
+					raceErr := giveUp(ctx, delivery, time.Minute)
+					if joins {
+						_ = join(ctx, delivery)
+					}
+					return "", errors.Join(raceErr, err)
+				}, func(f *fixture, d *depot) {
+					d.down.Store(true)
+					f.start(time.Hour, apitest.ExactBackoff(time.Second, 2))
+					if reason := f.latestStep("deliver").Error; !strings.Contains(reason, "its branch was canceled") {
+						f.t.Errorf("got step error %q, want one about the branch", reason)
+					}
+					d.down.Store(false)
+					f.retry()
+					apitest.WantEqual(f.t, "attempts of the delivery", f.latestStep("deliver").Attempt, 0)
 				})
-				return "", errors.Join(giveUp(ctx, delivery, time.Minute), join(ctx, delivery), err)
-			}, func(f *fixture, _ *depot) {
-				f.start(2*time.Hour, apitest.ExactBackoff(time.Second, 2))
-				if reason := f.latestStep("deliver").Error; !strings.Contains(reason, "its branch was canceled") {
-					f.t.Errorf("got step error %q, want one about the branch", reason)
-				}
-				f.retry()
-				f.wantEffects()
 			})
-		})
+		}
 	}
 }
 
