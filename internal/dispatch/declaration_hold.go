@@ -26,6 +26,8 @@ type declarationHold struct {
 	urgent map[uint64]*store.Schedule // to decide in this entry, by the policy of this definition
 	exempt map[uint64]bool            // were urgent
 	parked map[uint64]deferredTick    // the last due ticks of schedules whose timers were popped
+
+	outdated map[string]uint64 // see [Dispatcher.KeepHeld]
 }
 
 // delay returns how long (ns) ticks were held, for those that would be decided at the given time
@@ -35,6 +37,21 @@ func (h *declarationHold) delay(elapsed int64) int64 {
 		return 0
 	}
 	return max(min(elapsed, h.until)-h.since, 0)
+}
+
+// MayHold reports whether ticks can still wait for the node's declarations.
+func (d *Dispatcher) MayHold() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return !d.timers.startup.over
+}
+
+// KeepHeld takes the stored declaration sums, by schedule ID, that the node is about to replace
+// or prune. While a schedule has that sum, the put of another does not release its ticks.
+func (d *Dispatcher) KeepHeld(outdated map[string]uint64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.timers.startup.outdated = outdated
 }
 
 // Declared tells the dispatcher that the node has stored its declarations. It reports whether
@@ -63,7 +80,7 @@ func (a *timerQueue) beginHold(e *logEntryBuilder) {
 		return
 	}
 	*h = declarationHold{
-		since: e.elapsed, until: e.elapsed + maxDeclarationHold, active: true,
+		since: e.elapsed, until: e.elapsed + maxDeclarationHold, active: true, outdated: h.outdated,
 		urgent: make(map[uint64]*store.Schedule), exempt: make(map[uint64]bool), parked: make(map[uint64]deferredTick),
 	}
 }
@@ -159,7 +176,11 @@ func (a *timerQueue) decideBefore(e *logEntryBuilder, before int64) {
 		if e.elapsedAt(tick.clock, tick.due) >= before {
 			continue
 		}
-		if sc := a.armedSchedule(e.st, number); sc != nil && hasDueTick(e, sc) && sc.Next <= tick.due {
+		sc := a.armedSchedule(e.st, number)
+		if sc == nil || !hasDueTick(e, sc) || sc.Next > tick.due {
+			continue
+		}
+		if sum, listed := a.startup.outdated[sc.ID]; !listed || sum != sc.Declared {
 			a.decideTick(e, sc)
 		}
 	}

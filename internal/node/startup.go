@@ -296,6 +296,14 @@ func (n *Node) holdsForDeclarations(st *store.State) bool {
 	return gate.Open(st) || n.cfg.Cluster == nil && cmp.Or(n.cfg.MaxLevel, store.FormatLevel) >= gate.Level()
 }
 
+// KeepTicksHeld passes the result of outdated to [dispatch.Dispatcher.KeepHeld]. It does not
+// call outdated once the node has stored its declarations.
+func (n *Node) KeepTicksHeld(outdated func() map[string]uint64) {
+	if n.dispatch.MayHold() {
+		n.dispatch.KeepHeld(outdated())
+	}
+}
+
 // catchUp releases the missed ticks that waited for the declarations. It commits an empty
 // command, so that they are decided before the calls that follow Start.
 func (n *Node) catchUp(ctx context.Context) error {

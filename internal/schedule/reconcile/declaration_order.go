@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	"github.com/escapement-go/scheduler/store"
@@ -28,6 +29,41 @@ func (r *Reconciler) inOrderOfMissedTicks(defs []*ScheduleDefinition) []*Schedul
 	return slices.SortedStableFunc(slices.Values(defs), func(a, b *ScheduleDefinition) int {
 		return cmp.Compare(missed[a.Schedule.ID], missed[b.Schedule.ID])
 	})
+}
+
+// protectOutdated keeps the puts of defs from releasing the missed ticks of schedules that this
+// start will redefine or prune later, which would run them under the previous release's rules.
+func (r *Reconciler) protectOutdated(ctx context.Context, defs []*ScheduleDefinition) {
+	wall, elapsed := r.node.Replica.Now()
+	replacesDueTrigger := func(d *ScheduleDefinition) bool {
+		sc := r.stored(d.Schedule.ID)
+		due := sc != nil && !sc.Paused && sc.Next != 0 && sc.Next <= selectClock(sc.Trigger.TickClock(), wall, elapsed)
+		return due && !store.KeepsTick(sc, &d.Schedule)
+	}
+	if slices.ContainsFunc(defs, replacesDueTrigger) {
+		r.node.KeepTicksHeld(func() map[string]uint64 { return r.outdatedDeclarations(r.readableFiles(ctx)) })
+	}
+}
+
+// outdatedDeclarations returns the stored sums of the schedules that files change, and of
+// those that may be pruned, by ID.
+func (r *Reconciler) outdatedDeclarations(files *DeclaredSchedules) map[string]uint64 {
+	outdated := make(map[string]uint64)
+	for _, d := range files.Definitions {
+		sc := r.stored(d.Schedule.ID)
+		if sc == nil {
+			continue
+		}
+		if d, err := r.cfg.Complete(d); err == nil && sc.Declared != declarationSum(sc, new(d.scheduleToStore(sc)), d.Canary) {
+			outdated[sc.ID] = sc.Declared
+		}
+	}
+	for _, o := range findUndeclared(r.declaredSchedules(), r.cfg.InCode(), files) {
+		if o.owner.Prune || r.cfg.Authoritative {
+			outdated[o.sc.ID] = o.sc.Declared
+		}
+	}
+	return outdated
 }
 
 // lastDueTick returns the latest of sc's due ticks, or the first if only that is known.

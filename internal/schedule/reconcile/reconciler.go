@@ -156,6 +156,7 @@ func (r *Reconciler) declareAll(ctx context.Context, defs []*ScheduleDefinition,
 
 	defer r.warnOfRecreated(r.findRecreated())
 
+	r.protectOutdated(ctx, defs)
 	renamed := r.findRenamedBack(ctx, defs)
 	timeout := triggereval.Timeout
 	var errs []error

@@ -2,6 +2,7 @@ package schedules_test
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -68,6 +69,42 @@ func TestLongOutage_TicksRunInOrder(t *testing.T) {
 
 			time.Sleep(time.Until(apitest.Epoch.Add(c.back)))
 			in.releaseJournal(4*time.Second, c.after)
+			time.Sleep(time.Minute)
+			in.wantDone(c.want...)
+		})
+	}
+}
+
+// Replacing a trigger decides its missed tick, but not an earlier one that the deploy drops.
+func TestLongOutage_MovedTriggerKeepsOtherChanges(t *testing.T) {
+	const inFile = `schedules: [{id: open, cron: "0 1 * * *", task: posting, input: open%s}]`
+	for name, c := range map[string]struct {
+		file string
+		want []string
+	}{
+		"unchanged":  {fmt.Sprintf(inFile, ""), []string{"open", "post"}},
+		"new policy": {fmt.Sprintf(inFile, ", catch_up: none"), []string{"post"}},
+		"pruned":     {"schedules: []", []string{"post"}},
+	} {
+		install(t, name, func(t *testing.T, in *installation) {
+			release := func(generation uint64, cron, file string) {
+				in.release(scheduler.WithApp("journal", generation), scheduler.WithPrune(),
+					scheduler.WithQueue("journal", scheduler.Queue{Ordered: true}),
+					scheduler.WithFunc(journalPosting, func(_ context.Context, id string) error {
+						in.done.Add("%s", id)
+						return nil
+					}),
+					scheduler.WithSchedule("post", scheduler.Cron(cron), journalPosting.With("post")),
+					scheduler.WithScheduleSource("db", func(context.Context) ([]byte, error) {
+						time.Sleep(time.Second)
+						return []byte(file), nil
+					}))
+			}
+			release(1, "0 2 * * *", fmt.Sprintf(inFile, ""))
+			in.stop()
+
+			time.Sleep(time.Until(apitest.Epoch.Add(5 * time.Hour)))
+			release(2, "0 23 * * *", c.file)
 			time.Sleep(time.Minute)
 			in.wantDone(c.want...)
 		})
