@@ -48,7 +48,7 @@ var mutants = []struct {
 	}`},
 	}},
 	{"overlap policy is ignored", singleNode, []patch{
-		{"store/apply_overlap.go", `if !sc.Contended() {`, `if true {`},
+		{"store/apply_overlap.go", `case len(handlers) == 0 && !sc.Contended():`, `case true:`},
 	}},
 	{"retrying run blocks its schedule", "./internal/test/apitest/schedules TestLongSchedule_RecoversByNextTickAfterOutage", []patch{
 		{"store/apply_tick.go", `r.State == Scheduled && r.Due > s.after(delay):`, `r.Due < 0:`},
@@ -76,11 +76,11 @@ var mutants = []struct {
 		{"store/apply_enqueue_plan.go", ` || named && h.runs.recent.addedAfter(n.ID, e.AsOf)`, ``},
 	}},
 	{"queue limit is off by one", singleNode, []patch{
-		{"store/table_queue.go", `q.leased-q.yielded < int(limit)`, `q.leased-q.yielded <= int(limit)`},
+		{"store/table_queue.go", `q.leased-q.yielded+stopping < int(limit)`, `q.leased-q.yielded+stopping <= int(limit)`},
 		{"internal/dispatch/usage.go", `u.busy() >= int(limit)`, `u.busy() > int(limit)`},
 	}},
 	{"key limit is off by one", singleNode, []patch{
-		{"store/table_queue.go", `t.usage.keyUsage(r).permits < queue.KeyLimit`, `t.usage.keyUsage(r).permits <= queue.KeyLimit`},
+		{"store/table_queue.go", `t.keyPermits(r) < int(queue.KeyLimit)`, `t.keyPermits(r) <= int(queue.KeyLimit)`},
 		{"internal/dispatch/usage.go", `u.busy() >= int(limit)`, `u.busy() > int(limit)`},
 	}},
 	{"ordered run overlaps a canceled handler", "./internal/test/apitest/runs TestLongSerialKey_WaitsForCanceledHandler", []patch{
@@ -107,7 +107,7 @@ var mutants = []struct {
 		{"store/apply_attempt.go", `len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && `, `false && `},
 	}},
 	{"critical runs exceed the queue limit", "./internal/test/apitest/runs TestLongLimit_HoldsForCriticalRuns", []patch{
-		{"store/table_queue.go", `priority < Critical && t.slots+uint64(q.critical) <= uint64(limit)`, `t.slots <= uint64(limit)`},
+		{"store/table_queue.go", `priority < Critical && t.slots+uint64(q.critical+stopping) <= uint64(limit)`, `t.slots <= uint64(limit)`},
 		{"internal/dispatch/usage.go", `return l.class < store.Critical && q.urgent == 0 && q.permits[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <=`, `return l.slots <=`},
 	}},
 	{"failed canary keeps receiving runs", "./internal/dispatch TestCanary", []patch{
@@ -210,7 +210,7 @@ var mutants = []struct {
 		{"internal/dispatch/starts.go", `then.Trigger = *sc.TriggerOf(w)`, `_ = w`},
 	}},
 	{"retried run bypasses the overlap policy", singleNode, []patch{
-		{"store/apply_schedule.go", `decision := n.checkOverlap(WaitRetried); decision == decisionStart {`, `decision := n.checkOverlap(WaitRetried); decision <= decisionReplace {`},
+		{"store/apply_schedule.go", `decision := n.checkOverlap(WaitRetried, h.queues.stopping); decision == decisionStart {`, `decision := n.checkOverlap(WaitRetried, h.queues.stopping); decision <= decisionReplace {`},
 	}},
 	{"tick that ran is backfilled", singleNode, []patch{
 		{"internal/schedule/ledger/backfill.go", `if mayHaveRun(at) || IsQueued(sc, at) {`, `if mayHaveRun(at) && false || IsQueued(sc, at) {`},
