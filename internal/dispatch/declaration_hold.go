@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -25,7 +26,7 @@ type declarationHold struct {
 	// All by schedule number.
 	urgent map[uint64]*store.Schedule // to decide in this entry, by the policy of this definition
 	exempt map[uint64]bool            // were urgent
-	parked map[uint64]deferredTick    // the last due ticks of schedules whose timers were popped
+	parked map[uint64]deferredTick    // the places of schedules whose timers were popped
 
 	outdated map[string]uint64 // see [Dispatcher.KeepHeld]
 }
@@ -144,8 +145,9 @@ func (a *timerQueue) decideUrgent(e *logEntryBuilder) {
 	for _, number := range slices.Sorted(maps.Keys(h.urgent)) {
 		h.exempt[number] = true
 		if sc := a.armedSchedule(e.st, number); sc != nil {
-			decided = append(decided, a.lastDueTick(e, sc))
-			a.decideTick(e, withCatchUpOf(sc, h.urgent[number]))
+			sc = withCatchUpOf(sc, h.urgent[number])
+			decided = append(decided, a.placeOf(e, sc, true))
+			a.decideTick(e, sc)
 		}
 	}
 	clear(h.urgent)
@@ -155,7 +157,7 @@ func (a *timerQueue) decideUrgent(e *logEntryBuilder) {
 	}
 }
 
-// decideBefore decides the held schedules whose last due tick precedes the given elapsed time.
+// decideBefore decides the held schedules whose place precedes the given elapsed time.
 // A hold examines one log entry's worth of schedules, so that a put never waits for a burst.
 func (a *timerQueue) decideBefore(e *logEntryBuilder, before int64) {
 	parked := a.startup.parked
@@ -166,7 +168,7 @@ func (a *timerQueue) decideBefore(e *logEntryBuilder, before int64) {
 			if a.schedules.armed(t.number) != t.due {
 				a.stale-- // the tick was decided or moved
 			} else if sc := numberedSchedule(e.st, t.number); sc != nil {
-				parked[t.number] = a.lastDueTick(e, sc)
+				parked[t.number] = a.placeOf(e, sc, sc.Declared == 0)
 			}
 		}
 	}
@@ -186,14 +188,26 @@ func (a *timerQueue) decideBefore(e *logEntryBuilder, before int64) {
 	}
 }
 
-// lastDueTick returns the latest of sc's due ticks, or the first if only that is known.
-func (a *timerQueue) lastDueTick(e *logEntryBuilder, sc *store.Schedule) deferredTick {
+// placeOf returns the due tick that gives sc its place among the held schedules. That is the first
+// to run if its catch-up policy is final, and otherwise the last. Of a custom trigger, only the
+// first is known.
+func (a *timerQueue) placeOf(e *logEntryBuilder, sc *store.Schedule, final bool) deferredTick {
 	tick := deferredTick{sc.Trigger.TickClock(), sc.Next, sc.ID}
 	if a.triggers.isCustom(sc) {
 		return tick
 	}
-	if rule, err := a.triggers.rule(e.st, sc); err == nil {
-		tick.due = rule.Last(sc.Next, e.on(tick.clock))
+	rule, err := a.triggers.rule(e.st, sc)
+	if err != nil {
+		return tick
+	}
+
+	now := e.on(tick.clock)
+	tick.due = rule.Last(sc.Next, now)
+	if final {
+		complete := *sc
+		complete.Spec = e.st.RunOptions(sc.Spec, e.elapsed)
+		first, _ := firstToRun(rule, &complete, tick.due, now, true)
+		tick.due = cmp.Or(first, tick.due)
 	}
 	return tick
 }

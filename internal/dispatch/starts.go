@@ -90,6 +90,9 @@ func (a *timerQueue) start(e *logEntryBuilder, number uint64, due int64) {
 
 	e.decisions++
 	a.waits[number] = deciding
+	if w := &sc.Waiting[0]; w.Kind == store.WaitMissed && e.tickOrder.admits(e, sc) {
+		e.tickOrder.placeNext(e, sc.TriggerOf(w).TickClock(), w.From)
+	}
 	e.add(store.Command{Kind: store.KindStart, Start: a.startCommand(e, rule, sc)})
 }
 

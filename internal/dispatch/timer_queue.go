@@ -254,14 +254,18 @@ func (a *timerQueue) decide(e *logEntryBuilder) {
 	full = a.popTicks(e, len(starts)) || full
 	a.burst.update(e, full || len(a.throttle.backlogs) > 0)
 	a.decideHeld(e)
-	if released || e.tickOrder.matters() {
-		e.tickOrder.sort(e)
+	ordered := released || e.tickOrder.matters()
+	if ordered {
+		a.startMadeUp(e)
 		e.fresh = e.fresh[:fresh] // the ready queue orders these runs, and a put can update them until they are leased
 	}
 
 	// On-time ticks take precedence over catch-up ticks.
 	for _, t := range starts {
 		a.start(e, t.number, t.due)
+	}
+	if ordered {
+		e.tickOrder.sort(e)
 	}
 	if len(expired) > 0 { // Apply checks that they are still overdue
 		e.add(store.Command{Kind: store.KindExpire, Expire: &store.Expire{Runs: expired}})
