@@ -23,6 +23,7 @@ var intendedDifferences = map[string][]intendedDifference{
 		{"schedule_older_run ignores an executing run", ignoresExecutingRun},
 		{"missed ticks run in the order of their times", ordersMissedTicks},
 		{"all missed ticks wait for a deploy's declarations, and so can start a nanosecond earlier", skipsRefreshOfMissedTick},
+		{"all missed ticks wait for a deploy's declarations, and so are not lost to a run that is past its deadline", outlivesOverdueRun},
 		{"a line with a quarter of the slots does not overtake a queue with a low limit", shieldsLimitedQueue},
 	},
 
@@ -72,6 +73,18 @@ func skipsRefreshOfMissedTick(d *difference) bool {
 	return len(d.missing) == 0 && len(d.extra) > 0 && all(d.extra, func(e event) bool {
 		e.At++
 		return isCall(e) && d.outageOf(e) != nil && slices.Contains(d.baseline.Events, e)
+	})
+}
+
+// The baseline decided the ticks of undeclared schedules before it enforced deadlines.
+func outlivesOverdueRun(d *difference) bool {
+	return slices.ContainsFunc(d.extra, func(tick event) bool {
+		outage := d.outageOf(tick)
+		if outage == nil || slices.ContainsFunc(d.baseline.Events, func(e event) bool { return e.Run == tick.Run }) {
+			return false
+		}
+		declared := slices.ContainsFunc(outage.Release.Schedules, func(s schedule) bool { return s.ID == tick.Schedule })
+		return !declared && slices.ContainsFunc(d.baseline.endedByRestart(tick.Tick), func(e event) bool { return e.Schedule == tick.Schedule })
 	})
 }
 

@@ -90,6 +90,24 @@ func TestIntended_MissedTicksKeepTheirOrder(t *testing.T) {
 	wantExcused(t, "lost", differ(t, p, starts, calls("a", 11), trace{}), false)
 }
 
+func TestIntended_MissedTickOutlivesOverdueRun(t *testing.T) {
+	p := programWith(release{Slots: 1}, action{At: 10, Kind: deploy, Release: &release{Slots: 1, Schedules: []schedule{{ID: "declared"}}}})
+	ended := func(at time.Duration, schedule, state string) []event {
+		end := event{At: at, Kind: stateReached, Run: "old", Schedule: schedule, Detail: state}
+		return []event{{Kind: actionReturned, Action: deploy}, {At: 20, Kind: actionReturned, Action: deploy}, end}
+	}
+	missed := traceOf(tickCall(30, "s", 11, "x"))
+
+	wantExcused(t, "expired", differ(t, p, ended(20, "s", "expired"), trace{}, missed), true)
+	wantExcused(t, "lost", differ(t, p, ended(20, "s", "expired"), missed, trace{}), false)
+	wantExcused(t, "only earlier", differ(t, p, ended(20, "s", "expired"), traceOf(tickCall(40, "s", 11, "x")), missed), false)
+	wantExcused(t, "before the outage", differ(t, p, ended(5, "s", "expired"), trace{}, missed), false)
+	wantExcused(t, "canceled", differ(t, p, ended(20, "s", "canceled"), trace{}, missed), false)
+	wantExcused(t, "another schedule", differ(t, p, ended(20, "other", "expired"), trace{}, missed), false)
+	wantExcused(t, "not missed", differ(t, p, ended(20, "s", "expired"), trace{}, traceOf(tickCall(30, "s", 21, "x"))), false)
+	wantExcused(t, "declared", differ(t, p, ended(20, "declared", "expired"), trace{}, traceOf(tickCall(30, "declared", 11, "x"))), false)
+}
+
 func TestIntended_LimitedQueueIsNotOvertaken(t *testing.T) {
 	limit := func(n int) *plan { return programWith(release{Slots: 4, Queues: map[string]queue{"bulk": {Limit: n}}}) }
 	busyWith := func(queue string) []event {

@@ -56,6 +56,17 @@ func (d *difference) outageOf(e event) *action {
 	return nil
 }
 
+// endedByRestart returns the runs that expire or fail in the instant of the first start after a time.
+func (t trace) endedByRestart(after time.Duration) []event {
+	starts := filter(between(t.Events, after, never), func(e event) bool { return e.Action == deploy })
+	if len(starts) == 0 {
+		return nil
+	}
+	return filter(between(t.Events, starts[0].At, starts[0].At+1), func(e event) bool {
+		return e.Kind == stateReached && (e.Detail == "expired" || e.Detail == "failed")
+	})
+}
+
 // slowedBacklogs returns the enqueues whose runs take the candidate over factor
 // times as long to start, beyond the time for which its extra calls hold their slots.
 // It omits those that an operator or a deploy may have held up.
