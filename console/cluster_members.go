@@ -13,6 +13,10 @@ import (
 func clusterMembers(q *apiRequest, sched *scheduler.Scheduler, reports []node.MemberHealth) ([]Node, error) {
 	rows := []Node{}
 	nodes, err := sched.Nodes(q.ctx())
+	if err != nil {
+		return rows, err
+	}
+
 	self := internals.Node(sched).BasicHealth()
 	leader := reportOf(reports, self.Leader)
 	editions := internals.Node(sched).MemberEditions()
@@ -34,7 +38,7 @@ func clusterMembers(q *apiRequest, sched *scheduler.Scheduler, reports []node.Me
 		}
 		rows = append(rows, row)
 	}
-	return rows, err
+	return rows, nil
 }
 
 // reportOf returns the report of a member, which is empty if it has none.
