@@ -88,13 +88,16 @@ func outlivesOverdueRun(d *difference) bool {
 	})
 }
 
+// The slot goes to the limited queue, or to a smaller line, which may still overtake it.
 func shieldsLimitedQueue(d *difference) bool {
-	return d.startsInstead(func(shielded, overtaking event) bool {
-		held := filter(d.baseline.executing(d.at), func(e event) bool { return e.Tenant == overtaking.Tenant })
-		line := filter(held, func(e event) bool { return e.Queue == overtaking.Queue && e.Priority == overtaking.Priority })
-		holdsQuarter := 4*len(line) >= min(len(held)+1, d.plan.releaseAt(d.at).Slots)
-		competes := shielded.Tenant == overtaking.Tenant && shielded.Queue != overtaking.Queue
-		return competes && holdsQuarter && d.plan.hasLowLimit(shielded.Queue, d.at)
+	return d.startsInstead(func(started, overtaking event) bool {
+		shields := func(e event) bool {
+			return e.Tenant == overtaking.Tenant && e.Queue != overtaking.Queue && d.plan.hasLowLimit(e.Queue, d.at)
+		}
+		if !d.holdsQuarter(overtaking) || started.Tenant != overtaking.Tenant {
+			return false
+		}
+		return shields(started) || !d.holdsQuarter(started) && slices.ContainsFunc(d.passedOver(), shields)
 	})
 }
 

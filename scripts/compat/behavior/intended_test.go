@@ -120,6 +120,17 @@ func TestIntended_LimitedQueueIsNotOvertaken(t *testing.T) {
 	wantExcused(t, "a high limit", differ(t, limit(3), busyWith("default"), later, backlog), false)
 	wantExcused(t, "no limit", differ(t, limit(0), busyWith("default"), later, backlog), false)
 	wantExcused(t, "overtaken", differ(t, limit(2), busyWith("default"), backlog, later), false)
+
+	waiting := limit(2)
+	waiting.Actions = append(waiting.Actions, action{At: 1, Kind: enqueue, Call: call{Job: "backlog"}})
+	next := queueCall(3, "bulk", "backlog/0")
+	large, small := traceOf(queueCall(2, "default", "later/0"), next), traceOf(queueCall(2, "other", "small/0"), next)
+	full := append(busyWith("bulk")[:2], queueCall(1, "default", "y/0"))
+
+	wantExcused(t, "a smaller line overtakes instead", differ(t, waiting, busyWith("default"), large, small), true)
+	wantExcused(t, "a larger line overtakes instead", differ(t, waiting, busyWith("default"), small, large), false)
+	wantExcused(t, "nothing waits in the queue", differ(t, limit(2), busyWith("default"), large, small), false)
+	wantExcused(t, "the queue is at its limit", differ(t, waiting, full, large, small), false)
 }
 
 func TestSelfTest_TellsAStarvedBacklogFromOvertaking(t *testing.T) {

@@ -56,6 +56,24 @@ func (d *difference) outageOf(e event) *action {
 	return nil
 }
 
+// holdsQuarter reports whether the line of a call has a quarter of its tenant's slots at the difference.
+func (d *difference) holdsQuarter(call event) bool {
+	held := filter(d.baseline.executing(d.at), func(e event) bool { return e.Tenant == call.Tenant })
+	line := filter(held, func(e event) bool { return e.Queue == call.Queue && e.Priority == call.Priority })
+	return 4*len(line) >= min(len(held)+1, d.plan.releaseAt(d.at).Slots)
+}
+
+// passedOver returns the later calls of runs that were enqueued before the difference, in a queue
+// that is then below its Limit.
+func (d *difference) passedOver() []event {
+	executing := d.baseline.executing(d.at)
+	return filter(between(d.baseline.Events, d.at+1, never), func(call event) bool {
+		enqueued := func(a action) bool { return a.Kind == enqueue && a.At < d.at && a.Call.Job == jobName(call.Input) }
+		busy := len(filter(executing, func(e event) bool { return e.Queue == call.Queue }))
+		return isCall(call) && slices.ContainsFunc(d.plan.Actions, enqueued) && busy < d.plan.queueAt(call.Queue, d.at).Limit
+	})
+}
+
 // endedByRestart returns the runs that expire or fail in the instant of the first start after a time.
 func (t trace) endedByRestart(after time.Duration) []event {
 	starts := filter(between(t.Events, after, never), func(e event) bool { return e.Action == deploy })
