@@ -61,10 +61,16 @@ func ignoresExecutingRun(d *difference) bool {
 	})
 }
 
+// The earlier tick takes the slot of the later one or, if both start, that of another run.
 func ordersMissedTicks(d *difference) bool {
-	return d.startsInstead(func(early, late event) bool {
+	precedes := func(early, late event) bool {
 		outage := d.outageOf(early)
 		return outage != nil && outage == d.outageOf(late) && early.Schedule != late.Schedule && early.Tick < late.Tick
+	}
+	started := filter(between(d.baseline.Events, d.at, d.at+1), isCall)
+	return d.startsInstead(func(early, displaced event) bool {
+		passed := slices.ContainsFunc(started, func(late event) bool { return precedes(early, late) })
+		return precedes(early, displaced) || passed && displaced.Schedule == ""
 	})
 }
 

@@ -88,6 +88,13 @@ func TestIntended_MissedTicksKeepTheirOrder(t *testing.T) {
 	wantExcused(t, "a nanosecond earlier", differ(t, p, starts, calls("a", 11), traceOf(tickCall(29, "a", 11, "x"))), true)
 	wantExcused(t, "still earlier", differ(t, p, starts, calls("a", 11), traceOf(tickCall(25, "a", 11, "x"))), false)
 	wantExcused(t, "lost", differ(t, p, starts, calls("a", 11), trace{}), false)
+
+	beside := func(tick time.Duration) []event { return append(slices.Clone(starts), tickCall(30, "b", tick, "x")) }
+	enqueued := traceOf(called(30, "backlog/0"))
+	wantExcused(t, "beside a later one", differ(t, p, beside(12), enqueued, calls("a", 11)), true)
+	wantExcused(t, "beside an earlier one", differ(t, p, beside(11), enqueued, calls("a", 12)), false)
+	wantExcused(t, "left behind", differ(t, p, beside(12), calls("a", 11), enqueued), false)
+	wantExcused(t, "alone", differ(t, p, starts, enqueued, calls("a", 11)), false)
 }
 
 func TestIntended_MissedTickOutlivesOverdueRun(t *testing.T) {
