@@ -25,6 +25,7 @@ var intendedDifferences = map[string][]intendedDifference{
 		{"all missed ticks wait for a deploy's declarations, and so can start a nanosecond earlier", skipsRefreshOfMissedTick},
 		{"all missed ticks wait for a deploy's declarations, and so are not lost to a run that is past its deadline", outlivesOverdueRun},
 		{"a line with a quarter of the slots does not overtake a queue with a low limit", shieldsLimitedQueue},
+		{"a critical run that is no longer overtaken takes a regular slot instead of an extra one", shieldsCriticalRun},
 	},
 
 	// Only the self-test compares with 0.9.0, so this list is incomplete.
@@ -104,6 +105,17 @@ func shieldsLimitedQueue(d *difference) bool {
 			return false
 		}
 		return shields(started) || !d.holdsQuarter(started) && slices.ContainsFunc(d.passedOver(), shields)
+	})
+}
+
+// Both builds start the critical run, but only the baseline also starts the run that overtook it.
+func shieldsCriticalRun(d *difference) bool {
+	started := filter(between(d.candidate.Events, d.at, d.at+1), isCall)
+	full := len(d.candidate.executing(d.at))+len(started) >= d.plan.releaseAt(d.at).Slots
+	return full && len(d.extra) == 0 && len(d.missing) == 1 && slices.ContainsFunc(started, func(e event) bool {
+		overtaking := d.missing[0]
+		competes := isCall(overtaking) && e.Tenant == overtaking.Tenant && e.Queue != overtaking.Queue
+		return competes && e.Priority == "critical" && d.holdsQuarter(overtaking) && d.plan.hasLowLimit(e.Queue, d.at)
 	})
 }
 

@@ -138,6 +138,12 @@ func TestIntended_LimitedQueueIsNotOvertaken(t *testing.T) {
 	wantExcused(t, "a larger line overtakes instead", differ(t, waiting, busyWith("default"), small, large), false)
 	wantExcused(t, "nothing waits in the queue", differ(t, limit(2), busyWith("default"), large, small), false)
 	wantExcused(t, "the queue is at its limit", differ(t, waiting, full, large, small), false)
+
+	critical := queueCall(2, "bulk", "backlog/0")
+	critical.Priority = "critical"
+	wantExcused(t, "no extra slot", differ(t, limit(2), append(busyWith("default"), critical), later, trace{}), true)
+	wantExcused(t, "not critical", differ(t, limit(2), append(busyWith("default"), backlog.Events...), later, trace{}), false)
+	wantExcused(t, "a slot stays empty", differ(t, limit(2), append(busyWith("default")[:2], critical), later, trace{}), false)
 }
 
 func TestSelfTest_TellsAStarvedBacklogFromOvertaking(t *testing.T) {
