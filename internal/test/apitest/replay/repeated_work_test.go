@@ -64,7 +64,7 @@ func (r *scriptedRelease) perform(ctx context.Context, actions []string) (err er
 		case "undo":
 			effect.Step(ctx, name, what, scheduler.Undo())
 		case "defer":
-			defer func() { effect.Step(ctx, name, what, scheduler.Finally()) }()
+			defer func() { effect.Step(ctx, name, what, scheduler.Finally()) }() //nolint:revive // it must run when the handler exits
 		case "inline":
 			_, err = scheduler.Step(ctx, name, func(ctx context.Context) (string, error) { return r.do(ctx, what) })
 		case "sleep":
@@ -159,7 +159,7 @@ func TestLongWorkGuard_LetsOtherChangesThrough(t *testing.T) {
 		"moved":                 {"task:a task:b sleep:z", "task:a sleep:z task:c task:b", "", "a b c"},
 		"inserted":              {"task:a sleep:z", "task:b task:a sleep:z", "", "a b"},
 		"wider fan-out":         {"task:a version:v sleep:z", "start:b=a task:a version:v sleep:z", "", "a a"},
-		"behind a version":     {"task:a sleep:z", "version:v task:a sleep:z sleep:y task:b", "", "a b"},
+		"behind a version":      {"task:a sleep:z", "version:v task:a sleep:z sleep:y task:b", "", "a b"},
 		"version removed":       {"version:v task:a sleep:z", "task:a sleep:z task:b", "", "a b"},
 		"deferred cleanup":      {"defer:stop=a missing:m sleep:z task:a", "", "", "a a"},
 		"inside an inline step": {"missing:m inside:i version:v inline:a task:b sleep:z task:c=b", "", "", "a b b"},

@@ -67,7 +67,7 @@ func (f *scriptedFlow) run(ctx context.Context, script string) (err error) {
 		case "nested":
 			_, err = scheduler.Step(ctx, name, func(ctx context.Context) (int, error) { return 0, f.run(ctx, "inline:inner sleep:pause") })
 		case "deferred":
-			defer func() { refundTask.Step(ctx, name, 1, scheduler.Finally()) }()
+			defer func() { refundTask.Step(ctx, name, 1, scheduler.Finally()) }() //nolint:revive // it must run when the handler exits
 		case "undo":
 			refundTask.Step(ctx, name, 1, scheduler.Undo())
 		case "sleep":
