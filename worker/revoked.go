@@ -9,7 +9,7 @@ import (
 )
 
 // With [edition.CanceledHandlersCount], the handler of a canceled or timed-out run counts toward
-// its limits until the scheduler gets a report. The pool therefore answers every cancellation
+// its limits until the scheduler gets a report. The pool therefore acknowledges every cancellation
 // with one, and releases the permit of a canceled handler that waits for another run.
 
 // awaitsReport reports whether the scheduler, having canceled an attempt with the given cause,

@@ -1,6 +1,6 @@
 // Package edition lists the defaults that a program selects with scheduler.WithEdition.
 //
-// Code asks whether its process has a [Rule], and never compares years. An edition belongs
+// Code checks whether its process has a [Rule], and never compares years. An edition belongs
 // to a process, and governs what that process accepts, declares and executes. The leader's
 // edition decides nothing, so a rule that must outlive its process stores its effect.
 package edition

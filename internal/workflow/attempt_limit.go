@@ -12,9 +12,9 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Under [edition.UnlimitedWorkflowAttempts], every write of steps asks to lift the default
+// Under [edition.UnlimitedWorkflowAttempts], every write of steps requests lifting the default
 // attempt limit. The state machine decides which runs are eligible. A workflow that may fail
-// before such a write asks separately.
+// before such a write requests it separately.
 
 // LiftsOwnLimit reports whether the run of x has a limit that its process lifts in a workflow.
 func LiftsOwnLimit(x *worker.Execution) bool {
@@ -22,7 +22,7 @@ func LiftsOwnLimit(x *worker.Execution) bool {
 }
 
 // LiftLimit lifts the limit of the workflow of x without adding a step. It does nothing until
-// the cluster can store that. After an error, the next attempt asks again.
+// the cluster can store that. After an error, the next attempt requests it again.
 func LiftLimit(ctx context.Context, x *worker.Execution, log StepLog) {
 	timedOut := errors.Is(context.Cause(x.Context()), worker.ErrTimeout) //nolint:contextcheck // the attempt's context, not the caller's
 	if x.Ended() && !timedOut {                                          // it uses no attempt

@@ -102,7 +102,7 @@ func (p *Probe) displacesLocked(a *addedStep, r *store.Run) bool {
 		return unreached && (r.Step.Kind == a.Kind || r.Step.Number > a.after)
 	}
 
-	// If the handler goes on to an unfinished step without waiting, the new one merely widens
+	// If the handler continues to an unfinished step without waiting, the new one merely widens
 	// the current fan-out.
 	return isDeclared(r) && r.Step.Number > a.after && (unreached || r.State.Final())
 }

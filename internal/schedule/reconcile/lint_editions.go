@@ -17,7 +17,7 @@ import (
 // ruleEdition is the lint rule for an application whose processes have different editions.
 const ruleEdition = "edition"
 
-// editionRollout is how long a deploy that changes the edition may take without a finding.
+// editionRollout is the time allowed for a deploy that changes the edition.
 const editionRollout = time.Hour
 
 // lintEditions reports each application whose processes have had different editions for
