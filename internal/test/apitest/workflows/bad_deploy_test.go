@@ -144,7 +144,10 @@ var badDeploys = map[string]badDeploy{
 // within two hours, and the fix follows 62 hours after the release. The short form waits only
 // until the default attempts are certain to have run out.
 func TestLongBadDeploy_Weekend(t *testing.T) {
-	orders, hours := thorough.Rounds(t, 2, 200), thorough.Rounds(t, 15, 62)
+	orders, hours := thorough.Rounds(t, 2, 5), thorough.Rounds(t, 15, 62)
+	if thorough.Whole() {
+		orders = 200 // about 25,000 attempts in each case
+	}
 	for name, c := range badDeploys {
 		t.Run(name+"/2027", func(t *testing.T) {
 			runDepot(t, func(t *testing.T, d *depot) {
