@@ -146,14 +146,14 @@ var badDeploys = map[string]badDeploy{
 func TestLongBadDeploy_Weekend(t *testing.T) {
 	orders, hours := thorough.Rounds(t, 2, 5), thorough.Rounds(t, 15, 62)
 	if thorough.Whole() {
-		orders = 200 // about 25,000 attempts in each case
+		orders = 200 // up to 75,000 attempts in each case
 	}
 	for name, c := range badDeploys {
 		t.Run(name+"/2027", func(t *testing.T) {
 			runDepot(t, func(t *testing.T, d *depot) {
 				c.run(d, orders, hours, func(hour int) {
 					found := warnings(t, d.s)
-					if len(found) == 0 || slices.ContainsFunc(found, func(p scheduler.HealthProblem) bool { return p.Kind != c.alert }) || !strings.Contains(found[0].Reason, c.cause) {
+					if len(found) == 0 || slices.ContainsFunc(found, c.isOtherWarning) || !strings.Contains(found[0].Reason, c.cause) {
 						t.Fatalf("after %d hours: got the warnings %v, want %s with %q", hour, found, c.alert, c.cause)
 					}
 				}, edition2027)
@@ -169,6 +169,11 @@ func TestLongBadDeploy_Weekend(t *testing.T) {
 			})
 		})
 	}
+}
+
+// isOtherWarning reports whether p is neither the expected warning nor the count of those omitted.
+func (c badDeploy) isOtherWarning(p scheduler.HealthProblem) bool {
+	return p.Kind != c.alert && (p.Kind != "omitted" || p.Subject != c.alert)
 }
 
 // run returns an hour and a minute after the fix. Until the fix, it calls hourly.
