@@ -1,298 +1,84 @@
 package console
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
-	"strings"
-	"time"
-
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/dispatch"
-	"github.com/escapement-go/scheduler/internal/health"
-	"github.com/escapement-go/scheduler/internal/node"
-	"github.com/escapement-go/scheduler/internal/node/failing"
-	"github.com/escapement-go/scheduler/internal/site/sitestatus"
-	"github.com/escapement-go/scheduler/internal/storebridge"
-	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/internal/alerting"
 )
 
+// Package alerting decides what is an alert. The console reads the findings for it, within
+// the caller's scope, and converts the alerts to the types of its API.
+
+// An alertRuleInput holds the findings of one request, and the rows that they were read from.
 type alertRuleInput struct {
-	now           time.Time
-	health        []node.MemberHealth
-	node          string // the ID of this node; set with sites
-	sites         []sitestatus.Group
-	causes        []Cause        // failures in the last 15 minutes
-	baseline      map[string]int // failures by cause in the last 24 hours
-	verdicts      failing.Verdicts
-	jobs          map[failing.Job]failing.Recent // only for the notifications of "escapement serve"
-	schedules     []Schedule                     // those that may need attention, with their recent ticks
-	groups        map[string]scheduleGroup       // by task, if schedules has only a sample
-	next          []NextTick
-	queues        []Queue // those with the longest waits, and those with a tripped breaker
-	backlog       dispatch.Backlog
-	unschedulable []Run // one run for each task that no worker can run
-	signalWaits   []Run // steps awaiting a signal, with Task set to their workflow's
-	proposals     []unreviewedAIProposal
+	alerting.Input
 
-	reader          *queueReader
-	allWaiting      []string // every waiting queue, longest wait first; nil if brief, or if queues has them all
-	remainingAlerts []Need   // of those that queues lacks; only for notifications
+	next   []NextTick
+	queues []Queue // the rows of Input.Queues
 
-	unknown    map[string]storebridge.UnknownOutcomeGroup // by task
-	blockers   map[string]backlogBlocker                  // by queue
-	tripped    map[string][]TrippedKey                    // by queue
-	causeGates map[string]string                          // by cause; see [overviewHTTPHandler.breakerOfCause]
-
-	brief           bool // see [alertsQuery]
-	sitesGrouped    bool // sites replaces the health problems of single sites
-	ticksIncomplete bool // more schedules may have ticks that did not run
+	reader     *queueReader
+	allWaiting []string // every waiting queue, longest wait first; nil if brief, or if queues has them all
+	brief      bool     // see [alertsQuery]
 }
 
-// workloadRules generate the alerts other than health problems. They are few, to avoid alert fatigue.
-var workloadRules = []func(*alertRuleInput) []Need{unknownOutcomeAlerts, causeAlerts, lostRunAlerts, tickAlerts, jobAlerts, workerAlerts, queueAlerts, omittedQueueAlerts, signalAlerts, proposalAlerts, siteAlerts}
-
-// alertLevels is ordered by decreasing severity. "person" marks alerts that await
-// a human decision.
-var alertLevels = []string{"failed", "blocked", "warn", "person"}
-
-// evaluateAlerts returns the alerts to display, deduplicated and most severe first. It omits
-// a cause that has cleared, which notifications keep so that no brief outage goes unreported.
-func evaluateAlerts(in *alertRuleInput) []Need {
-	alerts := in.markSymptoms(withoutRedundant(slices.DeleteFunc(allAlerts(in), in.hasCleared)))
-	slices.SortStableFunc(alerts, compareLevels)
-	return alerts
+// evaluate returns the alerts to display.
+func (in *alertRuleInput) evaluate(q *apiRequest, s *scheduler.Scheduler) []alerting.Alert {
+	return alerting.WithRemedies(q.ctx(), s, q.scope.contains, alerting.Evaluate(&in.Input))
 }
 
-func compareLevels(a, b Need) int {
-	return cmp.Compare(slices.Index(alertLevels, a.Level), slices.Index(alertLevels, b.Level))
-}
-
-func allAlerts(in *alertRuleInput) []Need {
-	alerts := append([]Need{}, healthAlerts(in)...)
-	for _, rule := range workloadRules {
-		alerts = append(alerts, rule(in)...)
+func (c *Cause) finding() alerting.Cause {
+	return alerting.Cause{
+		Cause: c.Cause, Task: c.Task, Queue: c.Queue, Error: c.Error, Run: c.Run, N: c.N, Failed: c.Failed, Retrying: c.Retrying,
+		First: c.First, Last: c.Last, Lost: c.lost, Recovered: c.recovered,
 	}
-	return alerts
 }
 
-func withoutRedundant(alerts []Need) []Need {
-	return slices.DeleteFunc(slices.Clone(alerts), func(n Need) bool {
-		coverable := n.Values.Task != "" || n.Values.Schedule != ""
-		return coverable && slices.ContainsFunc(alerts, func(other Need) bool { return other.covers(&n) })
-	})
-}
-
-// covers reports whether alert n makes another redundant. Of the alerts about one failure,
-// the most detailed remains: job, then cause, then ticks, then health. A health warning
-// that blames no job also yields to an alert of the overview about its task or schedule.
-func (n *Need) covers(other *Need) bool {
-	sameTask := n.Values.Task != "" && n.Values.Task == other.Values.Task
-	sameSchedule := n.Values.Schedule != "" && n.Values.Schedule == other.Values.Schedule
-	byJob, byCause := n.Kind == "job", n.Kind == "cause"
-	atSite := n.Values.Site != "" || other.Values.Site != "" // its names are not the hub's
-	if atSite || n.Kind == unknownOutcomeKind || !sameTask && !sameSchedule {
-		return false
+func (s *Schedule) finding() alerting.Schedule {
+	out := alerting.Schedule{ID: s.ID, Task: s.Task, Paused: s.Paused, Took: s.Took}
+	for _, t := range s.Last {
+		out.Last = append(out.Last, alerting.Tick{At: t.At, Outcome: t.Outcome, Run: t.Run, State: t.State, Failure: t.failure, FailedAt: t.failedAt})
 	}
+	return out
+}
 
-	switch p := other.problem(); {
-	case other.Kind == "cause":
-		return byJob
-	case other.Kind == "ticks":
-		byGroup := n.Values.Schedules > 0 && other.Values.Schedules == 0 && (n.Proof != "" || other.Proof == "")
-		return byGroup || byJob && sameSchedule || byCause && other.Values.Outcome == "failed"
-	case p.Is(health.TaskFailing):
-		return byJob || byCause
-	case p.Is(health.ScheduleFailed): // or ScheduleRetrying, which has the same kind
-		return byJob || n.Proof != ""
-	case other.Kind != "health", p.Blames(), p.Is(health.WorkflowsPaused): // no other alert states a pause's deadline
-		return false
-	case p.Is(health.SchedulesStranded): // it always comes with "no worker", which lacks the remedy
-		return false
+func (q *Queue) finding() alerting.Queue {
+	out := alerting.Queue{QueueStats: q.QueueStats, Gates: q.Gates, Longest: q.Longest}
+	if q.Oldest != nil {
+		out.Oldest = &q.Oldest.Run
 	}
-	return !byJob && n.Kind != "health" && other.Level == "warn"
+	return out
 }
 
-// usualCount returns how many runs normally fail with c in 15 minutes.
-func (in *alertRuleInput) usualCount(c *Cause) float64 {
-	return float64(in.baseline[c.Cause]) / (24 * 4)
-}
-
-// hasCleared reports whether n is about a cause from which its task has recovered.
-func (in *alertRuleInput) hasCleared(n Need) bool {
-	return n.Kind == "cause" && slices.ContainsFunc(in.causes, func(c Cause) bool {
-		retrying := c.Retrying > 0 && in.verdicts[failing.Job{Task: c.Task}].Retries != nil
-		return c.Cause == n.Values.Cause && c.recovered && !retrying
-	})
-}
-
-// causeAlerts alerts on each frequent error of a handler.
-func causeAlerts(in *alertRuleInput) (alerts []Need) {
-	for _, c := range in.causes {
-		if c.lost || !in.verdicts.IsFrequent(c.Task, c.Failed, c.Retrying, in.usualCount(&c)) {
-			continue
-		}
-		alerts = append(alerts, Need{
-			Kind: "cause", Level: "failed", Since: c.First, Proof: c.Error,
-			Title:  c.Task + " keeps failing with the same error",
-			Text:   fmt.Sprintf("%s: %d failed permanently in the last 15 minutes, %d retrying.", plural(c.N, "run"), c.Failed, c.Retrying),
-			Values: NeedAbout{Task: c.Task, Queue: c.Queue, Cause: c.Cause, Run: c.Run, Count: c.N, Failed: c.Failed, Retrying: c.Retrying},
-		})
-	}
-	return alerts
-}
-
-// lostRunAlerts raises one alert for the runs that failed because they were lost with
-// their process. It names no task, since any of that process may have been the cause.
-func lostRunAlerts(in *alertRuleInput) []Need {
-	n := Need{Kind: "cause", Level: "failed", Title: "Runs were lost with their worker", Values: NeedAbout{Outcome: "crashed"}}
-	for _, c := range in.causes {
-		if !c.lost || !in.verdicts.IsFrequent(c.Task, c.Failed, 0, in.usualCount(&c)) {
-			continue
-		}
-		if n.Values.Failed == 0 || c.First.Before(n.Since) {
-			n.Since, n.Values.Run = c.First, c.Run
-		}
-		n.Values.Failed += c.Failed
-	}
-	if n.Values.Count = n.Values.Failed; n.Values.Count == 0 {
+// newNeeds converts alerts. The result is nil only if alerts is.
+func newNeeds(alerts []alerting.Alert) []Need {
+	if alerts == nil {
 		return nil
 	}
-	n.Text = plural(n.Values.Count, "run") + " failed permanently in the last 15 minutes because a worker's process ended."
-	return []Need{n}
+	needs := make([]Need, len(alerts))
+	for i := range alerts {
+		needs[i] = newNeed(&alerts[i])
+	}
+	return needs
 }
 
-// tickAlerts raises an alert for each unpaused schedule that has had a failed, blocked,
-// skipped or missed tick since its last successful run.
-func tickAlerts(in *alertRuleInput) (alerts []Need) {
-	for _, sc := range in.schedules {
-		if sc.Paused {
-			continue
-		}
-
-		n := Need{Kind: "ticks", Level: "warn", Values: NeedAbout{Schedule: sc.ID, Task: sc.Task}}
-		isFailing := in.verdicts[failing.Job{Schedule: sc.ID}].Streak > 0
-		var runningSince time.Time // tick time of the oldest run in progress
-		var failed scheduler.RunID // the newest failed run
-		for _, tick := range slices.Backward(sc.Last) {
-			if tick.Outcome == scheduler.TickRan && tick.State == scheduler.Succeeded.String() {
-				break
-			}
-
-			if tick.State == scheduler.Running.String() {
-				runningSince = tick.At
-			}
-			outcome := tick.Outcome.String()
-			switch {
-			case isFailing && tick.State == scheduler.Failed.String():
-				failed = cmp.Or(failed, tick.Run)
-				outcome, n.Level, n.Proof = tick.State, "failed", cmp.Or(n.Proof, tick.failure)
-			case tick.Outcome == scheduler.TickBlocked:
-				n.Level = "blocked"
-			case tick.Outcome != scheduler.TickSkipped && tick.Outcome != scheduler.TickMissed:
-				continue
-			}
-
-			n.Since, n.Values.Run = cmp.Or(tick.failedAt, tick.At), cmp.Or(failed, n.Values.Run, tick.Run)
-			if n.Values.Count++; n.Values.Outcome == "" {
-				n.Values.Outcome = outcome // the newest tick's outcome
-			}
-		}
-
-		if n.Values.Count == 0 {
-			continue
-		}
-		if !runningSince.IsZero() {
-			n.Values.Wait, n.Values.Usual = in.now.Sub(runningSince).Round(time.Second).String(), sc.Took
-		}
-
-		n.Title, n.Text = ticksTitle(&n), plural(n.Values.Count, "tick")+" failed or did not run since the last success."
-		alerts = append(alerts, n)
+func newNeed(a *alerting.Alert) Need {
+	n := Need{Kind: a.Kind, Level: a.Level, Since: a.Since, Title: a.Title, Text: a.Text, Proof: a.Proof, Values: NeedAbout(a.Values)}
+	if a.Message != nil {
+		n.Message = new(newNeedMessage(*a.Message))
 	}
-	return append(alerts, groupAlerts(in, alerts)...)
+	return n
 }
 
-func ticksTitle(n *Need) string {
-	switch n.Values.Outcome {
-	case "failed":
-		return n.Values.Schedule + " failed"
-	case "skipped":
-		return n.Values.Schedule + " is skipping ticks"
-	case "blocked":
-		return n.Values.Schedule + " has blocked ticks"
-	default:
-		return n.Values.Schedule + " missed ticks"
+func newNeedMessage(m alerting.Message) NeedMessage {
+	out := NeedMessage{Text: m.Text, ID: m.ID}
+	for _, part := range m.Parts {
+		out.Parts = append(out.Parts, newNeedMessage(part))
 	}
+	return out
 }
 
-func workerAlerts(in *alertRuleInput) (alerts []Need) {
-	for _, r := range in.unschedulable {
-		n := Need{
-			Kind: "no_worker", Level: "blocked", Since: r.Due, Title: "No worker for " + r.Task,
-			Text:   unschedulableText(in, r.Task),
-			Values: NeedAbout{Task: r.Task, Queue: r.Queue, Run: r.ID},
-		}
-		if requires, _ := r.Options["requires"].(map[string]any); requires[store.SiteLabel] != nil {
-			n.Values.Gate = "site"
-			n.Text = "Its runs wait for a site. None that is connected has the task, labels and resources that they require."
-		}
-		alerts = append(alerts, n)
+func newNotification(n *alerting.Notification) *Notification {
+	return &Notification{
+		ID: n.ID, Status: n.Status, Source: n.Source, ConsoleURL: n.ConsoleURL, FiredAt: n.FiredAt, ResolvedAt: n.ResolvedAt,
+		Alert: newNeed(&n.Alert), RunURL: n.RunURL, Command: n.Command, Description: n.Description, Output: n.Output,
 	}
-	return alerts
-}
-
-// unschedulableText explains why no worker can run a task. Only the leader's health has the cause.
-func unschedulableText(in *alertRuleInput, task string) string {
-	var reasons []string
-	for _, member := range in.health {
-		for _, p := range member.Problems {
-			if p.Is(health.TaskUnschedulable) && p.Subject == task {
-				reasons = append(reasons, p.Reason)
-			}
-		}
-	}
-	if len(reasons) == 0 {
-		return "No worker has a handler for this task together with the labels and resources that it requires."
-	}
-	return "The " + strings.Join(reasons, "; ") + "."
-}
-
-// signalAlerts raises one alert per signal name for which workflows may need a person.
-func signalAlerts(in *alertRuleInput) (alerts []Need) {
-	for _, r := range in.signalWaits {
-		i := slices.IndexFunc(alerts, func(n Need) bool { return n.Values.Signal == r.Signal })
-		if i < 0 {
-			i = len(alerts)
-			alerts = append(alerts, Need{Kind: "person", Level: "person", Values: NeedAbout{Task: r.Task, Signal: r.Signal, Run: r.Parent}})
-		}
-		n := &alerts[i]
-		if n.Values.Count++; n.Since.IsZero() || r.Created.Before(n.Since) {
-			n.Since, n.Values.Run = r.Created, r.Parent
-		}
-		n.Title = "1 workflow is waiting for a signal: " + r.Signal
-		if n.Values.Count > 1 {
-			n.Title = fmt.Sprintf("%d workflows are waiting for a signal: %s", n.Values.Count, r.Signal)
-		}
-	}
-	return alerts
-}
-
-func proposalAlerts(in *alertRuleInput) []Need {
-	if len(in.proposals) == 0 {
-		return nil
-	}
-	n := Need{Kind: "proposal", Level: "person", Title: plural(len(in.proposals), "proposal") + " awaiting review", Values: NeedAbout{Count: len(in.proposals)}}
-	for _, p := range in.proposals {
-		if n.Since.IsZero() || p.Created.Before(n.Since) {
-			n.Since = p.Created
-		}
-	}
-	return []Need{n}
-}
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

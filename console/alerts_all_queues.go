@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/escapement-go/scheduler/internal/alerting"
 	"github.com/escapement-go/scheduler/internal/memlimit"
 )
 
@@ -13,24 +14,24 @@ import (
 
 // forEachWaitingQueue visits the queues in in.allWaiting that have a ready run. alert is nil
 // unless the queue raises one that the rules have not. visit must retain neither pointer.
-func (h *overviewHTTPHandler) forEachWaitingQueue(q *apiRequest, in *alertRuleInput, visit func(row *Queue, alert *Need)) error {
+func (h *overviewHTTPHandler) forEachWaitingQueue(q *apiRequest, in *alertRuleInput, visit func(row *Queue, alert *alerting.Alert)) error {
 	evaluated := make(map[string]bool, len(in.queues))
 	for i := range in.queues {
 		evaluated[in.queues[i].Name] = true
 	}
 
-	var alert Need
+	var alert alerting.Alert
 	return in.reader.forEach(in.allWaiting, func(row *Queue) error {
-		switch {
+		switch queue := row.finding(); {
 		case row.Oldest == nil:
-		case evaluated[row.Name] || !in.raisesQueueAlert(row):
+		case evaluated[row.Name] || !in.RaisesQueueAlert(&queue):
 			visit(row, nil)
 		default:
-			blocker, err := h.loadBlocker(q, in, row)
+			blocker, err := h.loadBlocker(q, in, &queue)
 			if err != nil {
 				return err
 			}
-			alert = newQueueAlert(row, blocker)
+			alert = alerting.NewQueueAlert(&queue, blocker)
 			visit(row, &alert)
 		}
 		return nil
@@ -39,30 +40,30 @@ func (h *overviewHTTPHandler) forEachWaitingQueue(q *apiRequest, in *alertRuleIn
 
 // spoolAllQueues writes evaluated and the alerts of the remaining queues to alerts, most severe
 // first. It writes the row of every waiting queue to rows, unless that is nil.
-func (h *overviewHTTPHandler) spoolAllQueues(q *apiRequest, in *alertRuleInput, evaluated []Need, alerts, rows *spooledList) error {
-	for len(evaluated) > 0 && compareLevels(evaluated[0], Need{Level: queueAlertLevel}) <= 0 {
-		alerts.add(&evaluated[0])
+func (h *overviewHTTPHandler) spoolAllQueues(q *apiRequest, in *alertRuleInput, evaluated []alerting.Alert, alerts, rows *spooledList) error {
+	for len(evaluated) > 0 && alerting.CompareLevels(evaluated[0], alerting.Alert{Level: alerting.QueueLevel}) <= 0 {
+		alerts.add(new(newNeed(&evaluated[0])))
 		evaluated = evaluated[1:]
 	}
-	err := h.forEachWaitingQueue(q, in, func(row *Queue, alert *Need) {
+	err := h.forEachWaitingQueue(q, in, func(row *Queue, alert *alerting.Alert) {
 		if alert != nil {
-			alerts.add(alert)
+			alerts.add(new(newNeed(alert)))
 		}
 		if rows != nil {
 			rows.add(row)
 		}
 	})
 	for i := range evaluated {
-		alerts.add(&evaluated[i])
+		alerts.add(new(newNeed(&evaluated[i])))
 	}
 	return err
 }
 
-// loadRemainingAlerts sets in.remainingAlerts, for a caller that needs all alerts as values.
+// loadRemainingAlerts sets in.RemainingAlerts, for a caller that needs all alerts as values.
 func (h *overviewHTTPHandler) loadRemainingAlerts(q *apiRequest, in *alertRuleInput) error {
-	return h.forEachWaitingQueue(q, in, func(_ *Queue, alert *Need) {
+	return h.forEachWaitingQueue(q, in, func(_ *Queue, alert *alerting.Alert) {
 		if alert != nil {
-			in.remainingAlerts = append(in.remainingAlerts, *alert)
+			in.RemainingAlerts = append(in.RemainingAlerts, *alert)
 		}
 	})
 }

@@ -3,11 +3,10 @@ package console
 import (
 	"cmp"
 	"errors"
-	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/alerting"
 	"github.com/escapement-go/scheduler/internal/attention"
 	"github.com/escapement-go/scheduler/internal/node/failing"
 )
@@ -21,48 +20,39 @@ const (
 	groupSample = 10
 )
 
-// A scheduleGroup stands for the schedules of a task, if too many need attention.
-type scheduleGroup struct {
-	count int
-
-	// manyFailed is false if the failed schedules are still reported one by one. After an
-	// outage, missed ticks may keep the group's alert open for a month.
-	manyFailed bool
-}
-
 // loadSchedules sets the fields of in that describe schedules. It reads the ticks only of
 // those that need attention or are overdue, as they are while their trigger fails.
 func (h *overviewHTTPHandler) loadSchedules(q *apiRequest, in *alertRuleInput) error {
 	r := internals.Node(h.sched).Replica
-	in.ticksIncomplete = !failing.VerifyLapses(q.ctx(), r, lapsesPerRequest)
-	q.partial = q.partial || in.ticksIncomplete
+	in.TicksIncomplete = !failing.VerifyLapses(q.ctx(), r, lapsesPerRequest)
+	q.partial = q.partial || in.TicksIncomplete
 	groups, soonest, err := h.selectSchedules(q)
 	if err != nil {
 		return err
 	}
 
 	var ids []string
-	in.groups = make(map[string]scheduleGroup)
+	in.Groups = make(map[string]alerting.ScheduleGroup)
 	for task, g := range groups {
 		if g.Count > failing.MaxPerTask {
 			failed, few := fewFailedSchedules(r.Attention(), task, q.scope)
-			in.groups[task] = scheduleGroup{g.Count, !few}
+			in.Groups[task] = alerting.ScheduleGroup{Count: g.Count, ManyFailed: !few}
 			g.IDs = slices.Concat(failed, g.IDs[:groupSample])
 		}
 		ids = append(ids, g.IDs...)
 	}
-	for _, n := range healthAlerts(in) { // a group covers these only through their own alerts
+	for _, n := range alerting.HealthAlerts(&in.Input) { // a group covers these only through their own alerts
 		if n.Values.Schedule != "" {
 			ids = append(ids, n.Values.Schedule)
 		}
 	}
 	for _, tick := range soonest {
-		if !tick.At.After(in.now) {
+		if !tick.At.After(in.Now) {
 			ids = append(ids, tick.Schedule)
 		}
 	}
 	in.next = soonest[:min(len(soonest), overviewTicks)]
-	in.verdicts = failing.Judge(r, ids...)
+	in.Verdicts = failing.Judge(r, ids...)
 	if len(ids) == 0 {
 		return nil
 	}
@@ -78,7 +68,7 @@ func (h *overviewHTTPHandler) loadSchedules(q *apiRequest, in *alertRuleInput) e
 		if err != nil {
 			return err
 		}
-		in.schedules = append(in.schedules, row)
+		in.Schedules = append(in.Schedules, row.finding())
 	}
 	return nil
 }
@@ -145,21 +135,4 @@ func addNextTick(ticks []NextTick, s *scheduler.Schedule) []NextTick {
 	i, _ := slices.BinarySearchFunc(ticks, tick, func(a, b NextTick) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Schedule, b.Schedule)) })
 	ticks = slices.Insert(ticks, i, tick)
 	return ticks[:min(len(ticks), failing.MaxPerTask)]
-}
-
-// groupAlerts raises one alert for each task that has too many schedules to report one by
-// one. It takes the details from the most severe of their alerts in single.
-func groupAlerts(in *alertRuleInput, single []Need) (alerts []Need) {
-	for _, task := range slices.Sorted(maps.Keys(in.groups)) {
-		group, n := in.groups[task], Need{Kind: "ticks", Level: "warn"}
-		separate := func(a Need) bool { return a.Values.Task != task || a.Proof != "" && !group.manyFailed }
-		if sample := slices.DeleteFunc(slices.Clone(single), separate); len(sample) > 0 {
-			n = slices.MinFunc(sample, compareLevels)
-		}
-		n.Values = NeedAbout{Task: task, Run: n.Values.Run, Outcome: n.Values.Outcome, Schedules: group.count}
-		n.Title = fmt.Sprintf("%d schedules of %s need attention", group.count, task)
-		n.Text = "Their ticks failed or did not run since their last success."
-		alerts = append(alerts, n)
-	}
-	return alerts
 }

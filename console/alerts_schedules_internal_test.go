@@ -14,6 +14,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/alerting"
 	"github.com/escapement-go/scheduler/internal/node/failing"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
@@ -112,14 +113,14 @@ func changeRandomSchedule(t *testing.T, s *scheduler.Scheduler, rnd *rand.Rand) 
 }
 
 // compareWithFullScan returns the alerts about ticks, which must equal those from every schedule.
-func compareWithFullScan(t *testing.T, s *scheduler.Scheduler) []Need {
+func compareWithFullScan(t *testing.T, s *scheduler.Scheduler) []alerting.Alert {
 	t.Helper()
 	apitest.Stats(t, s) // waits until s is readable
 	synctest.Wait()
-	e, replica := newAlertEvaluator(s), internals.Node(s).Replica
+	e, replica := newWorkloadReader(s), internals.Node(s).Replica
 	q, end := e.admission.begin(apiRoute{method: http.MethodGet, action: Read}, nil, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil))
 	defer end()
-	indexed, full := &alertRuleInput{now: time.Now()}, &alertRuleInput{now: time.Now(), next: []NextTick{}}
+	indexed, full := &alertRuleInput{Input: alerting.Input{Now: time.Now()}}, &alertRuleInput{Input: alerting.Input{Now: time.Now()}, next: []NextTick{}}
 	applied := replica.Raft().Applied()
 	apitest.NoError(t, e.overview.loadSchedules(q, indexed))
 
@@ -127,9 +128,9 @@ func compareWithFullScan(t *testing.T, s *scheduler.Scheduler) []Need {
 	for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
 		row, err := e.overview.schedules.summarize(q, sc, failing.RecentTicks, 0)
 		apitest.NoError(t, err)
-		ids, full.schedules, full.next = append(ids, sc.ID), append(full.schedules, row), addNextTick(full.next, &sc)
+		ids, full.Schedules, full.next = append(ids, sc.ID), append(full.Schedules, row.finding()), addNextTick(full.next, &sc)
 	}
-	full.verdicts = failing.Judge(replica, ids...)
+	full.Verdicts = failing.Judge(replica, ids...)
 	groups := replica.Attention().Groups(failing.MaxPerTask)
 
 	// Reading takes simulated time, in which the node may have applied a tick.
@@ -138,14 +139,14 @@ func compareWithFullScan(t *testing.T, s *scheduler.Scheduler) []Need {
 		return compareWithFullScan(t, s)
 	}
 
-	want := tickAlerts(full)
-	apitest.WantEqual(t, "alerts", tickAlerts(indexed), want)
+	want := alerting.TickAlerts(&full.Input)
+	apitest.WantEqual(t, "alerts", alerting.TickAlerts(&indexed.Input), want)
 	apitest.WantEqual(t, "next ticks", indexed.next, full.next)
 
 	for task, group := range groups {
 		for _, id := range group.IDs {
-			alerted := slices.ContainsFunc(want, func(n Need) bool { return n.Values.Schedule == id && n.Values.Task == task })
-			if !alerted && full.verdicts[failing.Job{Schedule: id}].Streak == 0 {
+			alerted := slices.ContainsFunc(want, func(n alerting.Alert) bool { return n.Values.Schedule == id && n.Values.Task == task })
+			if !alerted && full.Verdicts[failing.Job{Schedule: id}].Streak == 0 {
 				t.Errorf("%s is in the set, but needs no attention", id)
 			}
 		}

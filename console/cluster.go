@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/alerting"
 	"github.com/escapement-go/scheduler/internal/node"
 )
 
@@ -37,7 +38,7 @@ func (h *clusterHTTPHandler) get(q *apiRequest, in clusterQuery) (out Cluster, e
 		return out, err
 	}
 	addMemberStatus(out.Nodes, reports)
-	out.Alerts = healthAlerts(&alertRuleInput{health: reports})
+	out.Alerts = newNeeds(alerting.HealthAlerts(&alerting.Input{Health: reports}))
 	workers, err := h.findWorkers(q, func(w *node.WorkerInfo) bool { return w.Site == nil || !isTrue(in.OmitSites) })
 	if err != nil {
 		return out, err
@@ -64,12 +65,12 @@ func (h *clusterHTTPHandler) status(q *apiRequest, query alertsQuery) (out Statu
 	if !q.scope.unrestricted() {
 		return out, errClusterScope
 	}
-	in := &alertRuleInput{now: h.overview.now(), brief: isTrue(query.Brief)}
-	in.loadHealth(q.ctx(), h.sched)
-	if out.Nodes, err = clusterMembers(q, h.sched, in.health); err != nil {
+	in := &alertRuleInput{Input: alerting.Input{Now: h.overview.now()}, brief: isTrue(query.Brief)}
+	in.LoadHealth(q.ctx(), h.sched)
+	if out.Nodes, err = clusterMembers(q, h.sched, in.Health); err != nil {
 		return out, err
 	}
-	addMemberStatus(out.Nodes, in.health)
+	addMemberStatus(out.Nodes, in.Health)
 
 	// The state of a node that is not ready may be stale, and reading it may block.
 	if q.partial = !internals.Node(h.sched).BasicHealth().OK; !q.partial {
@@ -77,9 +78,10 @@ func (h *clusterHTTPHandler) status(q *apiRequest, query alertsQuery) (out Statu
 			return out, err
 		}
 	}
-	out.Alerts = withRemedies(q.ctx(), h.sched, q.scope, evaluateAlerts(in))
+	alerts := in.evaluate(q, h.sched)
+	out.Alerts = newNeeds(alerts)
 	if in.allWaiting != nil {
-		err = h.overview.spoolAllQueues(q, in, out.Alerts, q.spool("alerts"), nil)
+		err = h.overview.spoolAllQueues(q, in, alerts, q.spool("alerts"), nil)
 		out.Alerts = nil
 	}
 	out.Partial = q.partial

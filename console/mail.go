@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/alerting"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/notify"
@@ -15,8 +16,11 @@ var _ = bridge.Register(bridge.Console[notify.MailChannel, scheduler.Option, *sc
 // withMail is like [WithWebhook], but sends the alerts as plain text.
 func withMail(c notify.MailChannel) scheduler.Option {
 	return scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
-		n := &alertNotifier{sched: s, id: "mail", failing: health.MailFailing, consoleURL: c.ConsoleURL, delay: defaultAlertDelay, plainText: true}
-		n.recipients = func(ctx context.Context, alert Need) ([]string, error) {
+		n := &alerting.Notifier{
+			Scheduler: s, Workload: newWorkloadReader(s), ID: "mail", Failing: health.MailFailing,
+			ConsoleURL: c.ConsoleURL, Delay: alerting.DefaultDelay, PlainText: true,
+		}
+		n.Recipients = func(ctx context.Context, alert alerting.Alert) ([]string, error) {
 			if alert.Values.Site != "" { // its task and schedule are not the hub's
 				return c.Recipients(""), nil
 			}
@@ -29,13 +33,13 @@ func withMail(c notify.MailChannel) scheduler.Option {
 			}
 			return c.Recipients(sc.Task), nil
 		}
-		n.newSender = func() notificationSender {
+		n.NewSender = func() alerting.Sender {
 			send := c.NewSender(internals.Node(s).Logger())
-			return func(ctx context.Context, to, key string, msg *Notification) error {
-				return send(ctx, notify.Message{ID: key, FirstID: msg.firstKey(), To: to, Resolved: !msg.ResolvedAt.IsZero(), Title: msg.Alert.Title, Body: msg.mailBody()})
+			return func(ctx context.Context, to, key string, msg *alerting.Notification) error {
+				return send(ctx, notify.Message{ID: key, FirstID: msg.FirstKey(), To: to, Resolved: !msg.ResolvedAt.IsZero(), Title: msg.Alert.Title, Body: newNotification(msg).mailBody()})
 			}
 		}
-		n.run(ctx)
+		n.Run(ctx)
 		return nil
 	})
 }

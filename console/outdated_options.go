@@ -38,24 +38,6 @@ func explainOutdated(q *apiRequest, sched *scheduler.Scheduler, e *scheduler.Exp
 	return new(describeOutdated(o, o.ForRun()))
 }
 
-// withRemedies adds the notice about outdated options to each alert whose run has one. Health
-// problems have it already, and the runs of a site are not stored here.
-func withRemedies(ctx context.Context, sched *scheduler.Scheduler, scope Scope, alerts []Need) []Need {
-	const maxLookups = 100 // each may read the disk
-	for i, lookups := 0, 0; i < len(alerts) && lookups < maxLookups; i++ {
-		n := &alerts[i]
-		if n.Values.Run.IsZero() || n.Kind == "health" || n.Values.Site != "" {
-			continue
-		}
-		lookups++
-		if o := findOutdated(ctx, sched, scope, n.Values.Run, n.Values.Gate); o != nil {
-			n.Values.Remedy = maskText(o.ForTask().English)
-			n.Text += " Stored " + n.Values.Remedy + "."
-		}
-	}
-	return alerts
-}
-
 // An outdatedSampler finds the tasks with outdated options among the runs of a bulk retry. A lookup may
 // read the disk, so it examines only a few of the runs that share their task, state and options.
 type outdatedSampler struct {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/alerting"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node/failing"
 	"github.com/escapement-go/scheduler/store"
@@ -39,10 +40,10 @@ const overviewPeerTimeout = 300 * time.Millisecond
 
 func (h *overviewHTTPHandler) get(q *apiRequest, in alertsQuery) (Overview, error) {
 	out := Overview{Next: []NextTick{}, Longest: []Run{}, States: make(map[string]int)}
-	s := &alertRuleInput{now: h.now(), brief: isTrue(in.Brief)}
+	s := &alertRuleInput{Input: alerting.Input{Now: h.now()}, brief: isTrue(in.Brief)}
 	if q.scope.unrestricted() { // problems may name out-of-scope tasks and schedules
 		ctx, cancel := context.WithTimeout(q.ctx(), overviewPeerTimeout)
-		s.loadHealth(ctx, h.sched)
+		s.LoadHealth(ctx, h.sched)
 		cancel()
 	}
 
@@ -53,12 +54,15 @@ func (h *overviewHTTPHandler) get(q *apiRequest, in alertsQuery) (Overview, erro
 	if out.Queues = backloggedQueues(s.queues); len(out.Queues) > 0 {
 		out.Figures.LongestWait = out.Queues[0].Longest
 	}
-	s.proposals = h.openProposals(q)
-	out.Needs = slices.DeleteFunc(withRemedies(q.ctx(), h.sched, q.scope, evaluateAlerts(s)), func(n Need) bool { return h.hasBanner && n.problem().Is(health.ConsoleOpen) })
+	for _, p := range h.openProposals(q) {
+		s.Proposals = append(s.Proposals, p.Created)
+	}
+	alerts := slices.DeleteFunc(s.evaluate(q, h.sched), func(a alerting.Alert) bool { return h.hasBanner && a.Values.Problem == health.ConsoleOpen.Kind() })
+	out.Needs = newNeeds(alerts)
 
 	out.Next = s.next
 	if q.scope.unrestricted() {
-		if out.Nodes, err = clusterMembers(q, h.sched, s.health); err != nil {
+		if out.Nodes, err = clusterMembers(q, h.sched, s.Health); err != nil {
 			return out, err
 		}
 	}
@@ -67,7 +71,7 @@ func (h *overviewHTTPHandler) get(q *apiRequest, in alertsQuery) (Overview, erro
 	}
 	err = h.addMetrics(q, &out)
 	if err == nil && s.allWaiting != nil {
-		err = h.spoolAllQueues(q, s, out.Needs, q.spool("needs"), q.spool("queues"))
+		err = h.spoolAllQueues(q, s, alerts, q.spool("needs"), q.spool("queues"))
 		out.Needs, out.Queues = nil, nil
 	}
 	out.Counting = q.partial
@@ -80,21 +84,24 @@ func (h *overviewHTTPHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (
 	}
 
 	f := q.scopeMatcher()
-	f.FinishedSince = s.now.Add(-overviewWindow)
+	f.FinishedSince = s.Now.Add(-overviewWindow)
 
-	s.causes, err = cachedIfUnrestricted(q, &h.causes, shortTTL, func(ctx context.Context) ([]Cause, error) { return recentCauses(ctx, h.sched, f) })
+	causes, err := cachedIfUnrestricted(q, &h.causes, shortTTL, func(ctx context.Context) ([]Cause, error) { return recentCauses(ctx, h.sched, f) })
+	if err := q.allowPartial(err); err != nil {
+		return err
+	}
+	for i := range causes {
+		s.Causes = append(s.Causes, causes[i].finding())
+	}
+
+	if s.Baseline, err = h.stats.baselineCauses(q); errors.Is(err, errCacheLoading) { // without a baseline, only the absolute threshold applies
+		s.Causes = slices.DeleteFunc(s.Causes, func(c alerting.Cause) bool { return c.Failed < failing.ManyFailures })
+	}
 	if err := q.allowPartial(err); err != nil {
 		return err
 	}
 
-	if s.baseline, err = h.stats.baselineCauses(q); errors.Is(err, errCacheLoading) { // without a baseline, only the absolute threshold applies
-		s.causes = slices.DeleteFunc(slices.Clone(s.causes), func(c Cause) bool { return c.Failed < failing.ManyFailures })
-	}
-	if err := q.allowPartial(err); err != nil {
-		return err
-	}
-
-	s.unknown = unknownOutcomesByTask(h.sched, q.scope)
+	s.Unknown = unknownOutcomesByTask(h.sched, q.scope)
 	if err := cmp.Or(h.loadSchedules(q, s), h.loadBlockers(q, s), h.loadBreakers(q, s)); err != nil {
 		return err
 	}
@@ -120,9 +127,9 @@ func (h *overviewHTTPHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (
 		return steps, err
 	})
 	for i := range steps {
-		row := q.runSummary(steps[i].step)
+		row := steps[i].step
 		row.Task = steps[i].workflow
-		s.signalWaits = append(s.signalWaits, row)
+		s.SignalWaits = append(s.SignalWaits, row)
 	}
 	return q.allowPartial(err)
 }

@@ -4,19 +4,11 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/alerting"
 	"github.com/escapement-go/scheduler/internal/redact"
 )
 
 func maskText(text string) string { return redact.Text(text) }
-
-// maskProblem masks the text, or a part of the text, of a kind of health problem.
-func maskProblem(kind, text string) string {
-	if (health.Problem{Kind: kind}).Diagnostic() {
-		return redact.Diagnostic(text)
-	}
-	return maskText(text)
-}
 
 // maskHealth masks the secrets in h's reasons, which may quote the errors of handlers.
 func maskHealth(h scheduler.Health) scheduler.Health {
@@ -24,10 +16,10 @@ func maskHealth(h scheduler.Health) scheduler.Health {
 	kinds := make(map[string]string) // by reason
 	for i, p := range h.Problems {
 		kinds[p.Reason] = p.Kind
-		h.Problems[i].Reason = maskProblem(p.Kind, p.Reason)
+		h.Problems[i].Reason = alerting.MaskProblem(p.Kind, p.Reason)
 	}
 	for i, reason := range h.Reasons {
-		h.Reasons[i] = maskProblem(kinds[reason], reason)
+		h.Reasons[i] = alerting.MaskProblem(kinds[reason], reason)
 	}
 	return h
 }

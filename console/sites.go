@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/alerting"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
@@ -111,7 +112,7 @@ func maskSiteErrors(workers []scheduler.Worker) {
 			continue
 		}
 		for i, p := range w.Site.Problems {
-			w.Site.Problems[i].Reason = maskProblem(p.Kind, p.Reason)
+			w.Site.Problems[i].Reason = alerting.MaskProblem(p.Kind, p.Reason)
 		}
 		for i, sc := range w.Site.Schedules {
 			w.Site.Schedules[i].LastError = maskText(sc.LastError)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/alerting"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/sandbox"
@@ -106,18 +107,23 @@ func WithWebhook(w Webhook) scheduler.Option {
 
 func withNotifier(w Webhook) scheduler.Option {
 	return scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
-		n := &alertNotifier{
-			sched: s, id: fmt.Sprintf("%.8x", sha256.Sum256([]byte(w.URL))), failing: health.WebhookFailing, newSender: w.newSender, plainText: w.Slack,
-			source: w.Source, consoleURL: w.ConsoleURL, delay: cmp.Or(w.Delay, defaultAlertDelay), wanted: w.Filter, omitOutput: w.OmitOutput,
+		n := &alerting.Notifier{
+			Scheduler: s, Workload: newWorkloadReader(s), ID: fmt.Sprintf("%.8x", sha256.Sum256([]byte(w.URL))), Failing: health.WebhookFailing,
+			NewSender: w.newSender, PlainText: w.Slack,
+			Source: w.Source, ConsoleURL: w.ConsoleURL, Delay: cmp.Or(w.Delay, alerting.DefaultDelay), OmitOutput: w.OmitOutput,
 		}
-		n.run(ctx)
+		if w.Filter != nil {
+			n.Filter = func(a alerting.Alert) bool { return w.Filter(newNeed(&a)) }
+		}
+		n.Run(ctx)
 		return nil
 	})
 }
 
-func (w *Webhook) newSender() notificationSender {
+func (w *Webhook) newSender() alerting.Sender {
 	sender := &notify.WebhookSender{URL: w.URL, Header: w.Header, Transport: w.Transport}
-	return func(ctx context.Context, _, key string, msg *Notification) error {
+	return func(ctx context.Context, _, key string, n *alerting.Notification) error {
+		msg := newNotification(n)
 		if w.Slack {
 			return sender.Post(ctx, key, msg.slackMessage())
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/alerting"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
@@ -19,7 +20,7 @@ func TestWebhook_DeletingFailedScheduleRaisesNoAlert(t *testing.T) {
 		apitest.NoError(t, s.DeleteSchedule(t.Context(), "wages"))
 		apitest.WantEqual(t, "problems before the next health check", len(s.Health(t.Context()).Problems), 1)
 
-		active, err := newAlertEvaluator(s).observeCluster(t.Context(), new(alertRuleInput))
+		active, err := alerting.NewEvaluator(s, newWorkloadReader(s)).ObserveCluster(t.Context(), new(alerting.Input))
 		if err != nil || len(active.Problems) > 0 {
 			t.Errorf("got alerts %+v, %v; want none", active.Problems, err)
 		}

@@ -2,10 +2,12 @@ package console
 
 import (
 	"cmp"
-	"regexp"
+	"fmt"
 	"slices"
 	"strings"
-	"unicode"
+
+	"github.com/escapement-go/scheduler/internal/alerting"
+	"github.com/escapement-go/scheduler/internal/health"
 )
 
 // slackEscaper prevents names and errors from forming mentions or labeled links.
@@ -35,7 +37,7 @@ func (n *Notification) body() string {
 		labeled("Command: ", n.Command), labeled("Description: ", n.Description), cmp.Or(n.RunURL, n.ConsoleURL),
 		labeled("\nEnd of the output:\n    ", n.Output),
 	}
-	return printable(strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n"))
+	return alerting.Printable(strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n"))
 }
 
 // mailBody returns [Notification.body] with the times that a chat would show automatically.
@@ -45,21 +47,17 @@ func (n *Notification) mailBody() string {
 	if !n.ResolvedAt.IsZero() {
 		head = "Resolved at " + n.ResolvedAt.UTC().Format(layout) + ". The alert was:\n\n" + head
 	}
-	return printable(head) + "\n\n" + n.body()
+	return alerting.Printable(head) + "\n\n" + n.body()
 }
 
-var terminalEscape = regexp.MustCompile(`\x1b\[[0-?]*[ -/]*[@-~]`)
-
-// printable removes colors and control characters, other than tabs and line feeds. A
-// carriage return, as in a progress bar, becomes a space.
-func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		switch {
-		case r == '\r':
-			return ' '
-		case r != '\n' && r != '\t' && unicode.In(r, unicode.Cc, unicode.Bidi_Control):
-			return -1
-		}
-		return r
-	}, terminalEscape.ReplaceAllString(text, ""))
+// siteList names the first sites of an alert that has several.
+func (n *Need) siteList() string {
+	if n.Values.Sites == nil || len(*n.Values.Sites) < 2 {
+		return ""
+	}
+	names := *n.Values.Sites
+	if len(names) <= health.MaxListed {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:health.MaxListed], ", "), n.Values.Count-health.MaxListed)
 }

@@ -1,4 +1,4 @@
-package console
+package alerting
 
 import (
 	"cmp"
@@ -20,8 +20,8 @@ import (
 // announced only after [sitestatus.AlertPeriod]. It is not safe for concurrent use.
 type hubReporter struct {
 	sched     *scheduler.Scheduler
-	evaluator *alertEvaluator
-	tracker   notify.IncidentTracker[Need]
+	evaluator *Evaluator
+	tracker   notify.IncidentTracker[Alert]
 	listed    map[string]*listedIncident // by key
 }
 
@@ -30,21 +30,22 @@ type listedIncident struct {
 	connected time.Duration // how long the hub has had it
 }
 
-func newHubAlertSource(s *scheduler.Scheduler) sitestatus.AlertSource {
-	r := &hubReporter{sched: s, evaluator: newAlertEvaluator(s)}
+// NewHubSource returns the alerts that a site reports to its hub.
+func NewHubSource(s *scheduler.Scheduler, w Workload) sitestatus.AlertSource {
+	r := &hubReporter{sched: s, evaluator: NewEvaluator(s, w)}
 	r.evaluator.allReadiness = true
-	r.tracker = notify.IncidentTracker[Need]{Store: records.Open[notify.Incident[Need]](s, "console.webhook.hub"), Delay: defaultAlertDelay}
+	r.tracker = notify.IncidentTracker[Alert]{Store: records.Open[notify.Incident[Alert]](s, "console.webhook.hub"), Delay: DefaultDelay}
 	return r.check
 }
 
 func (r *hubReporter) check(ctx context.Context, connected time.Duration) (alerts []sitestatus.Alert, _ error) {
 	urgentErr := r.tracker.OpenNow(ctx, r.evaluator.urgentAlerts())
-	in := new(alertRuleInput)
-	active, err := r.evaluator.observeInto(ctx, in)
+	in := new(Input)
+	active, err := r.evaluator.ObserveCluster(ctx, in)
 	if err := errors.Join(urgentErr, err); err != nil {
 		return nil, err
 	}
-	maps.DeleteFunc(active.Problems, func(_ string, a Need) bool { // the hub has its own alerts for these
+	maps.DeleteFunc(active.Problems, func(_ string, a Alert) bool { // the hub has its own alerts for these
 		return a.problem().Is(health.HubUnreachable) || a.problem().Is(health.HubRefused)
 	})
 	if err := r.tracker.Observe(ctx, active); err != nil {
@@ -76,7 +77,7 @@ func (r *hubReporter) check(ctx context.Context, connected time.Duration) (alert
 
 // jobRecovered reports whether an incident is about a job that no longer fails. It stays
 // open for [jobQuietPeriod] to limit messages, but needs no attention at the hub.
-func (r *hubReporter) jobRecovered(record *records.Record[notify.Incident[Need]], active map[string]Need) bool {
+func (r *hubReporter) jobRecovered(record *records.Record[notify.Incident[Alert]], active map[string]Alert) bool {
 	sent := &record.Value.Problem
 	current, present := active[record.Key]
 	if !sent.reportsFailedJob() || current.Values.Retrying > 0 {
@@ -91,14 +92,14 @@ func (r *hubReporter) jobRecovered(record *records.Record[notify.Incident[Need]]
 }
 
 // advance stores the next state of an incident, if it has one.
-func (r *hubReporter) advance(ctx context.Context, record *records.Record[notify.Incident[Need]], active map[string]Need, delivered bool) error {
+func (r *hubReporter) advance(ctx context.Context, record *records.Record[notify.Incident[Alert]], active map[string]Alert, delivered bool) error {
 	incident := record.Value
 	current, present := active[record.Key]
 	switch resolved := !incident.Resolved.IsZero(); {
 	case resolved && incident.Announced:
 		return r.tracker.Store.Delete(ctx, record.Key, record.Version)
 	case resolved && present:
-		incident = notify.Incident[Need]{ID: incident.ID, Problem: current, Opened: time.Now().UTC()}
+		incident = notify.Incident[Alert]{ID: incident.ID, Problem: current, Opened: time.Now().UTC()}
 	case delivered && !incident.Announced:
 		incident.Announced = true
 	default:
@@ -109,7 +110,7 @@ func (r *hubReporter) advance(ctx context.Context, record *records.Record[notify
 }
 
 // describe converts an incident, and masks the secrets of its command, which the hub lacks.
-func (r *hubReporter) describe(ctx context.Context, incident *notify.Incident[Need]) sitestatus.Alert {
+func (r *hubReporter) describe(ctx context.Context, incident *notify.Incident[Alert]) sitestatus.Alert {
 	n, v := &incident.Problem, &incident.Problem.Values
 	a := sitestatus.Alert{Opened: incident.Opened, Level: n.Level, Task: v.Task, Schedule: v.Schedule, Queue: v.Queue, Run: store.RunID(v.Run)}
 	a.Problem = n.problem()
@@ -132,7 +133,7 @@ func (r *hubReporter) describe(ctx context.Context, incident *notify.Incident[Ne
 	a.Problem.Reason = node.Commands().MaskOutput(task, a.Problem.Reason)
 
 	msg := Notification{Alert: *n}
-	msg.addRunDetails(ctx, r.sched)
+	msg.addRunDetails(ctx, r.sched, r.evaluator.workload)
 	a.Output = msg.Output
 	return a
 }

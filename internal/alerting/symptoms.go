@@ -1,4 +1,4 @@
-package console
+package alerting
 
 import (
 	"cmp"
@@ -14,8 +14,8 @@ import (
 // A JSON webhook and a hub get them unchanged, since a program may route them by any field.
 // It is not safe for concurrent use.
 type symptomMerger struct {
-	incidents  notify.IncidentStore[Need]
-	recipients func(context.Context, Need) ([]string, error) // nil if there is only one
+	incidents  notify.IncidentStore[Alert]
+	recipients func(context.Context, Alert) ([]string, error) // nil if there is only one
 
 	// reported holds, by cause, when a breaker's incident last included it. A cause's alert
 	// outlasts the breaker's, and would otherwise fire after the recovery. A new leader
@@ -24,7 +24,7 @@ type symptomMerger struct {
 }
 
 // merge moves the symptoms among alerts, which were derived from in, into their breakers' alerts.
-func (m *symptomMerger) merge(ctx context.Context, in *alertRuleInput, alerts map[string]Need) error {
+func (m *symptomMerger) merge(ctx context.Context, in *Input, alerts map[string]Alert) error {
 	for key, n := range alerts {
 		if !n.reportsBreaker() {
 			continue
@@ -36,14 +36,14 @@ func (m *symptomMerger) merge(ctx context.Context, in *alertRuleInput, alerts ma
 	}
 
 	maps.DeleteFunc(m.reported, func(cause string, at time.Time) bool {
-		i := slices.IndexFunc(in.causes, func(c Cause) bool { return c.Cause == cause })
-		return i < 0 || in.causes[i].Last.After(at)
+		i := slices.IndexFunc(in.Causes, func(c Cause) bool { return c.Cause == cause })
+		return i < 0 || in.Causes[i].Last.After(at)
 	})
-	maps.DeleteFunc(alerts, func(_ string, n Need) bool { return n.Kind == "cause" && !m.reported[n.Values.Cause].IsZero() })
+	maps.DeleteFunc(alerts, func(_ string, n Alert) bool { return n.Kind == "cause" && !m.reported[n.Values.Cause].IsZero() })
 	return nil
 }
 
-func (m *symptomMerger) mergeInto(ctx context.Context, in *alertRuleInput, breaker *Need, alerts map[string]Need) error {
+func (m *symptomMerger) mergeInto(ctx context.Context, in *Input, breaker *Alert, alerts map[string]Alert) error {
 	sent, err := m.sentCause(ctx, breaker)
 	if err != nil {
 		return err
@@ -69,13 +69,13 @@ func (m *symptomMerger) mergeInto(ctx context.Context, in *alertRuleInput, break
 	}
 
 	if sent != "" && sent == breaker.Values.Cause {
-		m.reported[sent] = in.now
+		m.reported[sent] = in.Now
 	}
 	return nil
 }
 
 // sentCause returns the cause that the incident of breaker includes, if any.
-func (m *symptomMerger) sentCause(ctx context.Context, breaker *Need) (string, error) {
+func (m *symptomMerger) sentCause(ctx context.Context, breaker *Alert) (string, error) {
 	for r, err := range m.incidents.All(ctx) {
 		if err != nil {
 			return "", err
@@ -88,7 +88,7 @@ func (m *symptomMerger) sentCause(ctx context.Context, breaker *Need) (string, e
 }
 
 // reachesRecipients reports whether symptom has recipients, and each also gets breaker.
-func (m *symptomMerger) reachesRecipients(ctx context.Context, breaker, symptom *Need) (bool, error) {
+func (m *symptomMerger) reachesRecipients(ctx context.Context, breaker, symptom *Alert) (bool, error) {
 	if m.recipients == nil {
 		return true, nil
 	}

@@ -1,4 +1,4 @@
-package console
+package alerting
 
 import (
 	"context"
@@ -20,8 +20,11 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
+const keyError = "error"
+
 const (
-	defaultAlertDelay = 30 * time.Second
+	// DefaultDelay is the default of [Notifier].Delay.
+	DefaultDelay = 30 * time.Second
 
 	// runDetailsTimeout allows for two reads of a log while a node is unreachable.
 	runDetailsTimeout = 5 * time.Second
@@ -39,58 +42,60 @@ const (
 	startupInterval = 200 * time.Millisecond
 )
 
-// An alertNotifier sends alerts from this node to one webhook, or by mail.
-type alertNotifier struct {
-	sched      *scheduler.Scheduler
-	testClock  *timeskip.Clock    // nil outside of schedulertest.RealIO
-	id         string             // distinguishes receivers without revealing their URLs
-	failing    *health.Definition // reports a failed delivery
-	newSender  func() notificationSender
-	recipients func(context.Context, Need) ([]string, error) // nil for a webhook
-	plainText  bool                                          // people read the messages, not a program
+// A Notifier sends alerts from this node to one webhook, or by mail.
+type Notifier struct {
+	Scheduler  *scheduler.Scheduler
+	Workload   Workload
+	ID         string             // distinguishes receivers without revealing their URLs
+	Failing    *health.Definition // reports a failed delivery
+	NewSender  func() Sender
+	Recipients func(context.Context, Alert) ([]string, error) // nil for a webhook
+	PlainText  bool                                           // people read the messages, not a program
 
-	// These are as in [Webhook].
-	source, consoleURL string
-	delay              time.Duration
-	wanted             func(Need) bool
-	omitOutput         bool
+	// These are as in console.Webhook.
+	Source, ConsoleURL string
+	Delay              time.Duration
+	Filter             func(Alert) bool
+	OmitOutput         bool
+
+	testClock *timeskip.Clock // nil outside of schedulertest.RealIO
 }
 
-// A notificationSender sends msg once. Each attempt to send it has the same key.
-type notificationSender func(ctx context.Context, to, key string, msg *Notification) error
+// A Sender sends msg once. Each attempt to send it has the same key.
+type Sender func(ctx context.Context, to, key string, msg *Notification) error
 
 // An alertSource provides alerts and the storage for their delivery status.
 type alertSource struct {
-	store   notify.IncidentStore[Need]
-	legacy  notify.IncidentStore[Need] // where earlier releases keep incidents; may be nil
-	merger  *symptomMerger             // may be nil
-	observe func(context.Context, *alertRuleInput) (notify.ActiveProblems[Need], error)
-	urgent  func() map[string]Need // alerts to send at once, by key; it is cheap; may be nil
+	store   notify.IncidentStore[Alert]
+	legacy  notify.IncidentStore[Alert] // where earlier releases keep incidents; may be nil
+	merger  *symptomMerger              // may be nil
+	observe func(context.Context, *Input) (notify.ActiveProblems[Alert], error)
+	urgent  func() map[string]Alert // alerts to send at once, by key; it is cheap; may be nil
 
 	// tenure reports whether this node is responsible now, and whether it has been for
 	// long enough to judge all alerts.
 	tenure func(context.Context) (responsible, settled bool)
 }
 
-// run sends alerts until ctx is done. Cluster alerts and this node's own alerts use
+// Run sends alerts until ctx is done. Cluster alerts and this node's own alerts use
 // separate goroutines, because recording a cluster alert blocks without a quorum.
-func (n *alertNotifier) run(ctx context.Context) {
-	if !internals.Node(n.sched).BecomesOwner(ctx) {
+func (n *Notifier) Run(ctx context.Context) {
+	if !internals.Node(n.Scheduler).BecomesOwner(ctx) {
 		return
 	}
 
 	n.testClock = timeskip.From(ctx)
-	evaluator := newAlertEvaluator(n.sched)
-	space := "console.webhook." + n.id
-	cluster := alertSource{store: records.Open[notify.Incident[Need]](n.sched, space), observe: evaluator.observeCluster, urgent: evaluator.urgentAlerts, tenure: n.leadership}
-	if n.recipients != nil { // an earlier release would resolve the incidents of single recipients
+	evaluator := NewEvaluator(n.Scheduler, n.Workload)
+	space := "console.webhook." + n.ID
+	cluster := alertSource{store: records.Open[notify.Incident[Alert]](n.Scheduler, space), observe: evaluator.ObserveCluster, urgent: evaluator.urgentAlerts, tenure: n.leadership}
+	if n.Recipients != nil { // an earlier release would resolve the incidents of single recipients
 		cluster.legacy = cluster.store
-		cluster.store = records.Open[notify.Incident[Need]](n.sched, space+".recipients")
+		cluster.store = records.Open[notify.Incident[Alert]](n.Scheduler, space+".recipients")
 	}
-	if n.plainText {
-		cluster.merger = &symptomMerger{incidents: cluster.store, recipients: n.recipients, reported: make(map[string]time.Time)}
+	if n.PlainText {
+		cluster.merger = &symptomMerger{incidents: cluster.store, recipients: n.Recipients, reported: make(map[string]time.Time)}
 	}
-	own := alertSource{store: notify.MemoryStore[Need]{}, observe: evaluator.observeReadiness, tenure: func(context.Context) (_, _ bool) { return true, true }}
+	own := alertSource{store: notify.MemoryStore[Alert]{}, observe: evaluator.observeReadiness, tenure: func(context.Context) (_, _ bool) { return true, true }}
 
 	var wg sync.WaitGroup
 	wg.Go(func() { n.watch(ctx, cluster) })
@@ -98,23 +103,23 @@ func (n *alertNotifier) run(ctx context.Context) {
 	wg.Wait()
 }
 
-func (n *alertNotifier) leadership(ctx context.Context) (leads, settled bool) {
-	h := n.sched.Health(ctx)
+func (n *Notifier) leadership(ctx context.Context) (leads, settled bool) {
+	h := n.Scheduler.Health(ctx)
 	leads = h.OK && h.Role == "leader"
 	// Abs tolerates a clock that was set back since the election.
 	return leads, leads && !h.LeaderSince.IsZero() && n.testClock.Since(h.LeaderSince).Abs() >= takeoverDelay
 }
 
-func (n *alertNotifier) watch(ctx context.Context, source alertSource) {
+func (n *Notifier) watch(ctx context.Context, source alertSource) {
 	// A request in flight at shutdown gets a moment to finish and be recorded.
 	deliveryCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { clock.Sleep(deliveryCtx, time.Second); cancel() })
 	defer stop()
 
-	sender := n.newSender()
-	tracker := &notify.IncidentTracker[Need]{Store: source.store, Legacy: source.legacy, Delay: n.delay, Recipients: n.recipients}
-	tracker.Send = func(ctx context.Context, incident notify.Incident[Need]) error {
+	sender := n.NewSender()
+	tracker := &notify.IncidentTracker[Alert]{Store: source.store, Legacy: source.legacy, Delay: n.Delay, Recipients: n.Recipients}
+	tracker.Send = func(ctx context.Context, incident notify.Incident[Alert]) error {
 		if responsible, _ := source.tenure(ctx); !responsible {
 			return fmt.Errorf("this node is no longer the leader, so %w", notify.ErrPaused)
 		}
@@ -123,7 +128,7 @@ func (n *alertNotifier) watch(ctx context.Context, source alertSource) {
 
 	var problems atomic.Pointer[[]health.Problem]
 	problems.Store(new([]health.Problem))
-	removeCheck := internals.Node(n.sched).AddHealthCheck(func() []health.Problem { return *problems.Load() })
+	removeCheck := internals.Node(n.Scheduler).AddHealthCheck(func() []health.Problem { return *problems.Load() })
 	defer removeCheck()
 
 	poller := n.testClock.NewPoller("a webhook")
@@ -143,7 +148,7 @@ func (n *alertNotifier) watch(ctx context.Context, source alertSource) {
 			continue
 		}
 
-		var urgent map[string]Need
+		var urgent map[string]Alert
 		if source.urgent != nil {
 			urgent = n.filter(source.urgent())
 		}
@@ -160,7 +165,7 @@ func (n *alertNotifier) watch(ctx context.Context, source alertSource) {
 		problems.Store(new(n.describeFailures(tracker.Failures())))
 		if err != nil && ctx.Err() == nil && n.testClock.Since(lastWarning) >= 5*time.Minute {
 			lastWarning = n.testClock.Now()
-			internals.Node(n.sched).Logger().WarnContext(ctx, "notification failed; retrying", slog.Any(keyError, err))
+			internals.Node(n.Scheduler).Logger().WarnContext(ctx, "notification failed; retrying", slog.Any(keyError, err))
 		}
 	}
 }
@@ -174,9 +179,9 @@ func (s *alertSource) pause(now, started, nextCheck time.Time) time.Duration {
 }
 
 // check passes all alerts of source to tracker, and returns the pause until the next check.
-func (n *alertNotifier) check(ctx context.Context, source alertSource, tracker *notify.IncidentTracker[Need]) (pause time.Duration, err error) {
+func (n *Notifier) check(ctx context.Context, source alertSource, tracker *notify.IncidentTracker[Alert]) (pause time.Duration, err error) {
 	started := n.testClock.Now()
-	in := new(alertRuleInput)
+	in := new(Input)
 	active, err := source.observe(ctx, in)
 	pause = min(max(10*n.testClock.Since(started), minCheckInterval), maxCheckInterval)
 	if err != nil {
@@ -192,49 +197,46 @@ func (n *alertNotifier) check(ctx context.Context, source alertSource, tracker *
 }
 
 // filter removes the alerts that the receiver does not want.
-func (n *alertNotifier) filter(alerts map[string]Need) map[string]Need {
-	maps.DeleteFunc(alerts, func(_ string, a Need) bool { return n.wanted != nil && !n.wanted(a) })
+func (n *Notifier) filter(alerts map[string]Alert) map[string]Alert {
+	maps.DeleteFunc(alerts, func(_ string, a Alert) bool { return n.Filter != nil && !n.Filter(a) })
 	return alerts
 }
 
 // describeFailures reports the latest failed delivery. That raises an alert in turn,
 // whose own failure is ignored, or it would keep itself open.
-func (n *alertNotifier) describeFailures(failures []notify.Failure[Need]) []health.Problem {
+func (n *Notifier) describeFailures(failures []notify.Failure[Alert]) []health.Problem {
 	for _, f := range failures {
-		if !f.Problem.problem().Is(n.failing) {
-			return []health.Problem{n.failing.New(n.id, f.Problem.Title, f.Err)}
+		if !f.Problem.problem().Is(n.Failing) {
+			return []health.Problem{n.Failing.New(n.ID, f.Problem.Title, f.Err)}
 		}
 	}
 	return nil
 }
 
-func (n *alertNotifier) send(ctx context.Context, send notificationSender, incident notify.Incident[Need]) error {
+func (n *Notifier) send(ctx context.Context, send Sender, incident notify.Incident[Alert]) error {
 	msg := &Notification{
-		ID: incident.ID, Status: "firing", Source: n.source, ConsoleURL: n.consoleURL,
+		ID: incident.ID, Status: "firing", Source: n.Source, ConsoleURL: n.ConsoleURL,
 		FiredAt: incident.Opened, ResolvedAt: incident.Resolved, Alert: incident.Problem,
 	}
-	msg.Alert.Proof = internals.Node(n.sched).Commands().MaskOutput(msg.Alert.Values.Task, msg.Alert.Proof) // it may quote stderr
-	if n.omitOutput {
+	msg.Alert.Proof = internals.Node(n.Scheduler).Commands().MaskOutput(msg.Alert.Values.Task, msg.Alert.Proof) // it may quote stderr
+	if n.OmitOutput {
 		msg.Alert.removeRunErrors()
 	}
 	run := msg.Alert.Values.Run
-	if !run.IsZero() && n.consoleURL != "" && msg.Alert.Values.Site == "" {
-		msg.RunURL, _ = url.JoinPath(n.consoleURL, "runs", run.String()) // empty if the URL is invalid
+	if !run.IsZero() && n.ConsoleURL != "" && msg.Alert.Values.Site == "" {
+		msg.RunURL, _ = url.JoinPath(n.ConsoleURL, "runs", run.String()) // empty if the URL is invalid
 	}
 	if !incident.Resolved.IsZero() {
 		msg.Status = "resolved"
 		return send(ctx, incident.To, msg.ID+"-resolved", msg)
 	}
 
-	if !n.omitOutput {
-		msg.addRunDetails(ctx, n.sched)
+	if !n.OmitOutput {
+		msg.addRunDetails(ctx, n.Scheduler, n.Workload)
 	}
-	key := msg.firstKey()
+	key := msg.FirstKey()
 	if incident.Repeats > 0 {
 		key += "-" + strconv.Itoa(incident.Repeats)
 	}
 	return send(ctx, incident.To, key, msg)
 }
-
-// firstKey returns the key of the first message about n's incident.
-func (n *Notification) firstKey() string { return n.ID + "-firing" }

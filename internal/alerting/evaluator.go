@@ -1,11 +1,10 @@
-package console
+package alerting
 
 import (
 	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -20,40 +19,28 @@ import (
 	"github.com/escapement-go/scheduler/internal/timeskip"
 )
 
-// An alertEvaluator evaluates the console's alert rules outside of a request.
-type alertEvaluator struct {
-	sched     *scheduler.Scheduler
-	overview  *overviewHTTPHandler
-	admission *authAndLimitsMiddleware
+// An Evaluator evaluates the alert rules outside of a request.
+type Evaluator struct {
+	sched    *scheduler.Scheduler
+	workload Workload
 
 	// allReadiness makes the readiness of every node a cluster-wide alert, for a receiver
 	// that only the leader can reach.
 	allReadiness bool
 }
 
-func newAlertEvaluator(s *scheduler.Scheduler) *alertEvaluator {
-	config := &Config{Authorize: func(_ *http.Request, a Action, _ Target) error {
-		if a != Read {
-			return errForbidden // keeps inputs and results out of notifications
-		}
-		return nil
-	}}
-	// Without a spawn function, caches refresh synchronously. A partial result
-	// would resolve alerts by mistake.
-	budget := &cacheRefreshBudget{log: internals.Node(s).Logger()}
-	return &alertEvaluator{
-		sched: s, overview: newHandlers(s, config, timeskip.Of(internals.Node(s).Replica.Clock()).Now).overview,
-		admission: &authAndLimitsMiddleware{sched: s, config: config, budget: budget},
-	}
+// NewEvaluator returns an evaluator of the alerts of s.
+func NewEvaluator(s *scheduler.Scheduler, w Workload) *Evaluator {
+	return &Evaluator{sched: s, workload: w}
 }
 
 // observeReadiness reports a problem if this node is not ready, except during shutdown.
-func (e *alertEvaluator) observeReadiness(context.Context, *alertRuleInput) (active notify.ActiveProblems[Need], _ error) {
+func (e *Evaluator) observeReadiness(context.Context, *Input) (active notify.ActiveProblems[Alert], _ error) {
 	switch h := internals.Node(e.sched).LocalHealth(); {
 	case isShuttingDown(&h):
-		active.KeepOpen = func(string, Need) bool { return true }
+		active.KeepOpen = func(string, Alert) bool { return true }
 	case !h.OK:
-		active.Problems = map[string]Need{"readiness": newReadinessAlert(&h)}
+		active.Problems = map[string]Alert{"readiness": newReadinessAlert(&h)}
 	}
 	return active, nil
 }
@@ -62,15 +49,15 @@ func isShuttingDown(h *node.MemberHealth) bool {
 	return slices.ContainsFunc(h.Problems, func(p health.Problem) bool { return p.Is(health.NodeShuttingDown) })
 }
 
-func newReadinessAlert(h *node.MemberHealth) Need {
+func newReadinessAlert(h *node.MemberHealth) Alert {
 	alert := newHealthAlert(h.Node, h.Problems[0])
 	alert.Level, alert.Title = "failed", "Node "+h.Node+" is not ready"
 	return alert.forWebhook()
 }
 
 // urgentAlerts returns the alerts that cannot wait for a full check, by key.
-func (e *alertEvaluator) urgentAlerts() map[string]Need {
-	alerts := make(map[string]Need)
+func (e *Evaluator) urgentAlerts() map[string]Alert {
+	alerts := make(map[string]Alert)
 	h := internals.Node(e.sched).Health()
 	for _, p := range h.Problems {
 		if p.Urgent() {
@@ -81,44 +68,39 @@ func (e *alertEvaluator) urgentAlerts() map[string]Need {
 	return alerts
 }
 
-// observeCluster returns the cluster-wide alerts and the warnings of all ready nodes. It
+// ObserveCluster returns the cluster-wide alerts and the warnings of all ready nodes. It
 // leaves the rules' input in in.
-func (e *alertEvaluator) observeCluster(ctx context.Context, in *alertRuleInput) (notify.ActiveProblems[Need], error) {
-	if timeskip.From(ctx) != nil { // e's caches expire in real time
-		return newAlertEvaluator(e.sched).observeInto(ctx, in)
-	}
-	return e.observeInto(ctx, in)
-}
-
-// observeInto is [alertEvaluator.observeCluster] with the caches of e.
-func (e *alertEvaluator) observeInto(ctx context.Context, in *alertRuleInput) (active notify.ActiveProblems[Need], err error) {
-	in.now, in.sitesGrouped = timeskip.From(ctx).Now(), true
+func (e *Evaluator) ObserveCluster(ctx context.Context, in *Input) (active notify.ActiveProblems[Alert], err error) {
+	in.Now, in.SitesGrouped = timeskip.From(ctx).Now(), true
 	unavailable := make(map[string]bool)
-	active.Problems = make(map[string]Need)
+	active.Problems = make(map[string]Alert)
 	for _, h := range internals.Node(e.sched).MemberHealth(ctx) {
 		unavailable[h.Node] = !h.OK
 		if h.OK {
-			in.health = append(in.health, h)
+			in.Health = append(in.Health, h)
 		} else if e.allReadiness && h.Responded() && !isShuttingDown(&h) {
 			alert := newReadinessAlert(&h)
 			active.Problems[alert.key()] = alert
 		}
 	}
-	if err := e.loadWorkload(ctx, in); err != nil {
+	if err := e.workload.Load(ctx, in); err != nil {
+		return active, err
+	}
+	if err := e.loadJobs(ctx, in); err != nil {
 		return active, err
 	}
 
 	sites := internals.Node(e.sched).Sites.Summary()
 	groups := sites.Groups(true)
-	in.node, in.sites = internals.Node(e.sched).Replica.ID(), sitestatus.Limit(groups)
+	in.Node, in.Sites = internals.Node(e.sched).Replica.ID(), sitestatus.Limit(groups)
 
 	// A redundant alert is not sent, but stays open if it was sent earlier.
 	alerts := allAlerts(in)
 	present := make(map[string]bool)
-	for _, a := range slices.Concat(alerts, siteAlerts(&alertRuleInput{sites: groups})) {
+	for _, a := range slices.Concat(alerts, siteAlerts(&Input{Sites: groups})) {
 		present[a.key()] = true
 	}
-	for _, a := range withRemedies(ctx, e.sched, Scope{}, withoutRedundant(alerts)) {
+	for _, a := range WithRemedies(ctx, e.sched, func(_, _ string) bool { return true }, withoutRedundant(alerts)) {
 		if !in.isOutdated(&a) {
 			active.Problems[a.key()] = a.forWebhook()
 		}
@@ -126,21 +108,21 @@ func (e *alertEvaluator) observeInto(ctx context.Context, in *alertRuleInput) (a
 
 	reportsJobs := internals.Node(e.sched).Commands() != nil
 	if reportsJobs {
-		active.Immediate = func(a Need) bool { return a.reportsFailedJob() && a.Values.Retrying == 0 }
+		active.Immediate = func(a Alert) bool { return a.reportsFailedJob() && a.Values.Retrying == 0 }
 	}
-	active.Repeat = func(sent, current Need, ago time.Duration) bool {
+	active.Repeat = func(sent, current Alert, ago time.Duration) bool {
 		switch {
 		case current.Values.Site != "":
 			return repeatsSiteAlert(sent, current, ago)
 		case current.Kind == unknownOutcomeKind:
 			return in.repeatsUnknownOutcome(sent, current, ago)
 		case current.reportsBreaker(): // it has taken the level of a symptom
-			return compareLevels(current, sent) < 0
+			return CompareLevels(current, sent) < 0
 		}
 		return reportsJobs && repeatsJobAlert(sent, current, ago)
 	}
 	attention := internals.Node(e.sched).Replica.Attention()
-	active.KeepOpen = func(key string, a Need) bool {
+	active.KeepOpen = func(key string, a Alert) bool {
 		if site, _, _ := strings.Cut(a.Values.Subject, "/"); a.Values.Site == "" && sitestatus.Grouped(a.problem()) && !present[key] {
 			a.Values.Site = site // 0.6.0 stored an incident per site
 			key = a.key()
@@ -148,14 +130,14 @@ func (e *alertEvaluator) observeInto(ctx context.Context, in *alertRuleInput) (a
 		if sites.Undetermined(a.problem(), a.sites()) {
 			return true
 		}
-		grouped := in.groups[a.Values.Task].count > 0 && attention.Has(a.Values.Task, a.Values.Schedule)
-		if a.Kind == "ticks" && (in.ticksIncomplete || grouped) {
+		grouped := in.Groups[a.Values.Task].Count > 0 && attention.Has(a.Values.Task, a.Values.Schedule)
+		if a.Kind == "ticks" && (in.TicksIncomplete || grouped) {
 			return true // its schedule may not have been read
 		}
-		if a.Kind == "queue" && in.mayOmitBacklog(e.sched, a.Values.Queue) {
+		if a.Kind == "queue" && in.MayOmitBacklog(e.sched, a.Values.Queue) {
 			return true
 		}
-		if reportsJobs && a.reportsFailedJob() && in.now.Sub(a.Since) < jobQuietPeriod {
+		if reportsJobs && a.reportsFailedJob() && in.Now.Sub(a.Since) < jobQuietPeriod {
 			return true // a retry has succeeded, but the next run may need one too
 		}
 		// Only the reporting node can clear a warning about itself.
@@ -167,49 +149,22 @@ func (e *alertEvaluator) observeInto(ctx context.Context, in *alertRuleInput) (a
 
 // isOutdated reports whether a is a health alert about a schedule that no longer fails.
 // Health lags by up to a minute, so it outlasts the alert that made it redundant.
-func (in *alertRuleInput) isOutdated(a *Need) bool {
-	_, stillFails := in.verdicts[failing.Job{Schedule: a.Values.Schedule}]
+func (in *Input) isOutdated(a *Alert) bool {
+	_, stillFails := in.Verdicts[failing.Job{Schedule: a.Values.Schedule}]
 	return a.problem().Is(health.ScheduleFailed) && !stillFails
 }
 
-// loadWorkload loads the runs, schedules and queues that the alert rules read.
-//
-//nolint:contextcheck // q carries the context
-func (e *alertEvaluator) loadWorkload(ctx context.Context, in *alertRuleInput) error {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "/", http.NoBody)
-	if err != nil {
-		return err
-	}
-	q, end := e.admission.begin(apiRoute{method: http.MethodGet, action: Read}, nil, r)
-	defer end()
-	q.http = r // loading a large history may exceed the request timeout
-
-	// Nobody could be given an error instead, and the alert more_queues states what is omitted.
-	fit, err := e.overview.notificationsFit(q)
-	if err != nil {
-		return err
-	}
-	in.brief = !fit
-	if err := e.overview.loadAlertInput(q, in); err != nil {
-		return err
-	}
-	if err := e.overview.loadRemainingAlerts(q, in); err != nil {
-		return err
-	}
-	return e.loadJobs(ctx, in)
-}
-
 // forWebhook returns a copy of n with its text masked and shortened.
-func (n *Need) forWebhook() Need {
+func (n *Alert) forWebhook() Alert {
 	out := *n
 	out.Kind = n.sentKind()
-	out.Text, out.Proof, out.Message = fmt.Sprintf("%.1000s", maskProblem(n.Values.Problem, n.Text)), fmt.Sprintf("%.1000s", message.Display(n.Proof)), nil
+	out.Text, out.Proof, out.Message = fmt.Sprintf("%.1000s", MaskProblem(n.Values.Problem, n.Text)), fmt.Sprintf("%.1000s", message.Display(n.Proof)), nil
 	return out
 }
 
 // removeRunErrors removes the texts that may quote the error of a run. A health problem
 // of a job keeps only its kind and subject.
-func (n *Need) removeRunErrors() {
+func (n *Alert) removeRunErrors() {
 	n.Proof = ""
 	v := &n.Values
 	aboutJob := v.Task != "" || v.Schedule != "" || !v.Run.IsZero()
@@ -220,7 +175,7 @@ func (n *Need) removeRunErrors() {
 }
 
 // key identifies the problem behind an alert, regardless of counts and times.
-func (n *Need) key() string {
+func (n *Alert) key() string {
 	subject := map[string]string{
 		"health": n.problem().Key(), "cause": n.Values.Cause, "ticks": cmp.Or(n.Values.Schedule, "\x00"+n.Values.Task),
 		"job": n.Values.Task, "no_worker": n.Values.Task, "queue": n.Values.Queue, "person": n.Values.Signal, unknownOutcomeKind: n.Values.Task,
@@ -232,7 +187,7 @@ func (n *Need) key() string {
 }
 
 // sentKind returns n's kind in notifications, where a failed schedule always has the kind ticks.
-func (n *Need) sentKind() string {
+func (n *Alert) sentKind() string {
 	if n.Kind == "job" && n.Values.Schedule != "" {
 		return "ticks"
 	}

@@ -1,4 +1,4 @@
-package console
+package alerting
 
 import (
 	"testing"
@@ -7,11 +7,11 @@ import (
 
 func TestSiteAlert_RepeatsOnlyForNews(t *testing.T) {
 	sentAt := time.Now().Add(-time.Hour)
-	alert := func(since time.Time, count int, sites ...string) Need {
-		return Need{Since: since, Values: NeedAbout{Count: count, Sites: &sites}}
+	alert := func(since time.Time, count int, sites ...string) Alert {
+		return Alert{Since: since, Values: About{Count: count, Sites: &sites}}
 	}
 	for name, tc := range map[string]struct {
-		sent, current Need
+		sent, current Alert
 		want          bool
 	}{
 		"the site dated the same failure": {alert(time.Time{}, 1, "a"), alert(sentAt.Add(10*time.Second), 1, "a"), false},

@@ -1,4 +1,4 @@
-package console
+package alerting
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/redact"
 	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 )
 
@@ -21,17 +22,17 @@ const siteQuietPeriod = 10 * time.Minute
 const siteAlertLag = 2 * time.Minute
 
 // siteAlerts raises one alert for each problem that any number of sites have.
-func siteAlerts(in *alertRuleInput) (alerts []Need) {
-	for i := range in.sites {
-		alerts = append(alerts, newSiteAlert(in.node, &in.sites[i]))
+func siteAlerts(in *Input) (alerts []Alert) {
+	for i := range in.Sites {
+		alerts = append(alerts, newSiteAlert(in.Node, &in.Sites[i]))
 	}
 	return alerts
 }
 
-func newSiteAlert(node string, g *sitestatus.Group) Need {
+func newSiteAlert(node string, g *sitestatus.Group) Alert {
 	a := &g.Alert
 	n := newHealthAlert(node, a.Problem)
-	n.Since, n.Proof = a.Opened, maskText(a.Proof)
+	n.Since, n.Proof = a.Opened, redact.Text(a.Proof)
 	if slices.Contains(alertLevels, a.Level) {
 		n.Level = a.Level
 	}
@@ -56,7 +57,7 @@ func newSiteAlert(node string, g *sitestatus.Group) Need {
 }
 
 // repeatsSiteAlert is like [repeatsJobAlert] for an alert from [newSiteAlert].
-func repeatsSiteAlert(sent, current Need, ago time.Duration) bool {
+func repeatsSiteAlert(sent, current Alert, ago time.Duration) bool {
 	spread := current.Values.Count > sent.Values.Count || slices.ContainsFunc(current.sites(), func(site string) bool {
 		i, named := slices.BinarySearch(sent.sites(), site)
 		cutOff := i == len(sent.sites()) && i < sent.Values.Count
@@ -67,27 +68,15 @@ func repeatsSiteAlert(sent, current Need, ago time.Duration) bool {
 }
 
 // siteOutput returns the output that a site has reported with the alert n.
-func siteOutput(s *scheduler.Scheduler, n *Need) string {
+func siteOutput(s *scheduler.Scheduler, n *Alert) string {
 	summary := internals.Node(s).Sites.Summary()
-	return maskText(summary.Output(n.Values.Site, n.problem()))
+	return redact.Text(summary.Output(n.Values.Site, n.problem()))
 }
 
 // sites returns the names of the sites that have the alert, in order.
-func (n *Need) sites() []string {
+func (n *Alert) sites() []string {
 	if n.Values.Sites == nil {
 		return nil
 	}
 	return *n.Values.Sites
-}
-
-// siteList names the first sites of an alert that has several.
-func (n *Need) siteList() string {
-	names := n.sites()
-	if len(names) < 2 {
-		return ""
-	}
-	if len(names) <= health.MaxListed {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:health.MaxListed], ", "), n.Values.Count-health.MaxListed)
 }

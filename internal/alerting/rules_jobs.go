@@ -1,4 +1,4 @@
-package console
+package alerting
 
 import (
 	"cmp"
@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node/failing"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/redact"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -26,7 +27,7 @@ const (
 )
 
 // loadJobs sets in.jobs, under "escapement serve".
-func (e *alertEvaluator) loadJobs(ctx context.Context, in *alertRuleInput) error {
+func (e *Evaluator) loadJobs(ctx context.Context, in *Input) error {
 	n := internals.Node(e.sched)
 	if n.Commands() == nil {
 		return nil
@@ -38,12 +39,12 @@ func (e *alertEvaluator) loadJobs(ctx context.Context, in *alertRuleInput) error
 		return err
 	}
 	maps.DeleteFunc(byTask, func(_ string, ids []string) bool { return len(ids) > failing.MaxPerTask }) // causeAlerts reports them
-	for _, s := range in.schedules {
+	for _, s := range in.Schedules {
 		if !slices.Contains(byTask[s.Task], s.ID) {
 			byTask[s.Task] = append(byTask[s.Task], s.ID)
 		}
 	}
-	maps.DeleteFunc(byTask, func(task string, _ []string) bool { return in.groups[task].manyFailed })
+	maps.DeleteFunc(byTask, func(task string, _ []string) bool { return in.Groups[task].ManyFailed })
 
 	var jobs []failing.Job
 	for _, ids := range byTask {
@@ -57,7 +58,7 @@ func (e *alertEvaluator) loadJobs(ctx context.Context, in *alertRuleInput) error
 
 	in.jobs = make(map[failing.Job]failing.Recent)
 	for _, job := range jobs {
-		recent, err := in.verdicts.Recent(ctx, n.Replica, job, jobAlertPeriod)
+		recent, err := in.Verdicts.Recent(ctx, n.Replica, job, jobAlertPeriod)
 		if err != nil {
 			return err
 		}
@@ -68,20 +69,20 @@ func (e *alertEvaluator) loadJobs(ctx context.Context, in *alertRuleInput) error
 	return nil
 }
 
-func jobAlerts(in *alertRuleInput) (alerts []Need) {
+func jobAlerts(in *Input) (alerts []Alert) {
 	for job, recent := range in.jobs {
 		alerts = append(alerts, newJobAlert(job, recent.Run, recent.Failed))
 	}
 	return alerts
 }
 
-func newJobAlert(job failing.Job, r *store.Run, count int) Need {
-	n := Need{
+func newJobAlert(job failing.Job, r *store.Run, count int) Alert {
+	n := Alert{
 		Kind: "job", Level: "failed", Since: time.Unix(0, r.Finished).UTC(), Title: cmp.Or(job.Schedule, job.Task) + " failed",
-		Values: NeedAbout{Schedule: job.Schedule, Task: r.Spec.Task, Run: scheduler.RunID(r.ID), Outcome: "failed", Count: max(count, 1), Failed: count},
+		Values: About{Schedule: job.Schedule, Task: r.Spec.Task, Run: scheduler.RunID(r.ID), Outcome: "failed", Count: max(count, 1), Failed: count},
 	}
 	if r.More != nil {
-		n.Proof, _, _ = strings.Cut(maskText(r.More.Error), "\n")
+		n.Proof, _, _ = strings.Cut(redact.Text(r.More.Error), "\n")
 	}
 
 	switch {
@@ -106,69 +107,16 @@ func firstFailure(r *store.Run) time.Time {
 }
 
 // reportsFailedJob reports whether n, an alert of "escapement serve", is from [newJobAlert].
-func (n *Need) reportsFailedJob() bool {
+func (n *Alert) reportsFailedJob() bool {
 	return (n.Kind == "ticks" || n.Kind == "job") && n.Values.Outcome == "failed"
 }
 
 // repeatsJobAlert reports whether an alert that was sent some time ago must be sent
 // again in its current form.
-func repeatsJobAlert(sent, current Need, ago time.Duration) bool {
+func repeatsJobAlert(sent, current Alert, ago time.Duration) bool {
 	if !sent.reportsFailedJob() {
 		return current.reportsFailedJob()
 	}
 	was, is := &sent.Values, &current.Values
 	return ago >= jobQuietPeriod && (!current.reportsFailedJob() || is.Run != was.Run || is.Retrying < was.Retrying)
-}
-
-const (
-	maxOutputLines = 40
-	maxOutputBytes = 4 << 10
-)
-
-// addRunDetails adds the command and output of the alert's run to n. They are read at the
-// time of sending, so that the replicated incident holds no output. A run that cannot be
-// read, or is not a command, adds nothing: the alert must still be sent.
-func (n *Notification) addRunDetails(ctx context.Context, s *scheduler.Scheduler) {
-	if n.Alert.Values.Site != "" {
-		n.Output = siteOutput(s, &n.Alert)
-		return
-	}
-	if n.Alert.Values.Run.IsZero() || internals.Node(s).Commands() == nil {
-		return
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, runDetailsTimeout)
-	defer cancel()
-	r, err := s.Get(ctx, n.Alert.Values.Run)
-	if err != nil {
-		return
-	}
-	if last := len(r.Attempts) - 1; last >= 0 && r.Attempts[last].Error != "" { // a retry may have started
-		r.Attempt, r.Error = r.Attempts[last].Number, r.Attempts[last].Error
-	}
-
-	c, _ := commandOfRun(ctx, s, &r)
-	if c.Command == "" { // the log is lost, or the program never started
-		c = localCommand(s, r.Task)
-	}
-	if c.Command == "" {
-		return
-	}
-	n.Command, n.Description = fmt.Sprintf("%.2000s", c.Command), fmt.Sprintf("%.1000s", c.Description)
-
-	var lines []string
-	for line, err := range s.Logs(ctx, r.ID, scheduler.LogFilter{Attempt: r.Attempt, Last: maxOutputLines}) {
-		if err == nil && (line.Source == "stdout" || line.Source == "stderr") {
-			lines = append(lines, line.Text)
-		}
-	}
-	output := strings.Join(lines, "\n")
-	if output == "" {
-		_, output, _ = strings.Cut(r.Error, "\n\n") // the replicated end of stderr
-	}
-	output = maskText(internals.Node(s).Commands().MaskOutput(r.Task, printable(output)))
-	if cut := len(output) - maxOutputBytes; cut > 0 {
-		output = "…" + strings.ToValidUTF8(output[cut:], "")
-	}
-	n.Output = output
 }

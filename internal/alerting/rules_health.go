@@ -1,4 +1,4 @@
-package console
+package alerting
 
 import (
 	"cmp"
@@ -8,25 +8,26 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/redact"
 	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 )
 
-// loadHealth requests the health of all nodes and the alerts of all sites.
-func (in *alertRuleInput) loadHealth(ctx context.Context, s *scheduler.Scheduler) {
+// LoadHealth requests the health of all nodes and the alerts of all sites.
+func (in *Input) LoadHealth(ctx context.Context, s *scheduler.Scheduler) {
 	n := internals.Node(s)
 	var requests sync.WaitGroup
-	requests.Go(func() { in.sites = n.Sites.Alerts(ctx) })
-	in.health = n.MemberHealth(ctx)
+	requests.Go(func() { in.Sites = n.Sites.Alerts(ctx) })
+	in.Health = n.MemberHealth(ctx)
 	requests.Wait()
 
-	in.node, _ = n.Replica.Identity()
-	in.sitesGrouped = in.sites != nil // the leader may be unreachable, or of an earlier release
+	in.Node, _ = n.Replica.Identity()
+	in.SitesGrouped = in.Sites != nil // the leader may be unreachable, or of an earlier release
 }
 
-// healthAlerts raises an alert for each of the nodes' errors and warnings.
-func healthAlerts(in *alertRuleInput) (alerts []Need) {
+// HealthAlerts raises an alert for each of the nodes' errors and warnings.
+func HealthAlerts(in *Input) (alerts []Alert) {
 	shared := make(map[string]bool) // every node reports what it finds in the replicated state
-	for _, h := range in.health {
+	for _, h := range in.Health {
 		for _, p := range h.Problems {
 			resource, _ := p.About()
 			identity := p.Reason
@@ -36,14 +37,14 @@ func healthAlerts(in *alertRuleInput) (alerts []Need) {
 			if isBreakerProblem(p) { // likewise, but the key of a redacted one lacks its queue
 				identity = p.Kind + "\x00" + p.Subject
 			}
-			grouped := in.sitesGrouped && sitestatus.Grouped(p)
+			grouped := in.SitesGrouped && sitestatus.Grouped(p)
 			if p.Severity == health.Info || shared[identity] || grouped {
 				continue
 			}
 			shared[identity] = resource != health.Self
 
 			if p.Is(health.KeyBreakersTripped) {
-				p = withTrippedKeys(p, in.tripped[p.Subject])
+				p = withTrippedKeys(p, in.Tripped[p.Subject])
 			}
 			alert := newHealthAlert(h.Node, p)
 			if p.Severity == health.Error {
@@ -74,16 +75,16 @@ func siteTitle(kind, subject string) string {
 	return "Site " + site + " needs attention"
 }
 
-func newHealthAlert(node string, p health.Problem) Need {
-	n := Need{
-		Kind: "health", Level: "warn", Title: "Node " + node + " reports a problem", Text: maskProblem(p.Kind, p.Reason),
-		Values: NeedAbout{Node: node, Problem: p.Kind, Subject: p.Subject},
+func newHealthAlert(node string, p health.Problem) Alert {
+	n := Alert{
+		Kind: "health", Level: "warn", Title: "Node " + node + " reports a problem", Text: MaskProblem(p.Kind, p.Reason),
+		Values: About{Node: node, Problem: p.Kind, Subject: p.Subject},
 	}
 	if p.Blames() {
 		n.Title = p.Subject + " " + cmp.Or(blameTitles[p.Kind], "needs attention")
 	}
 	if p.Text.English != "" {
-		n.Message = new(newNeedMessage(p.Kind, p.Text))
+		n.Message = new(newMessage(p.Kind, p.Text))
 	}
 
 	run := p.Run
@@ -111,7 +112,7 @@ func newHealthAlert(node string, p health.Problem) Need {
 
 // problem returns the problem behind a health alert. An alert that an earlier
 // release stored has only its text.
-func (n *Need) problem() health.Problem {
+func (n *Alert) problem() health.Problem {
 	p := health.Problem{Kind: n.Values.Problem, Subject: n.Values.Subject, Reason: n.Text}
 	if n.Message != nil {
 		p.Text = n.Message.healthText()
@@ -119,18 +120,26 @@ func (n *Need) problem() health.Problem {
 	return p
 }
 
-func newNeedMessage(kind string, t health.Text) NeedMessage {
-	m := NeedMessage{Text: maskProblem(kind, t.English), ID: t.ID}
+func newMessage(kind string, t health.Text) Message {
+	m := Message{Text: MaskProblem(kind, t.English), ID: t.ID}
 	for _, part := range t.Parts {
-		m.Parts = append(m.Parts, newNeedMessage(kind, part))
+		m.Parts = append(m.Parts, newMessage(kind, part))
 	}
 	return m
 }
 
-func (m *NeedMessage) healthText() health.Text {
+func (m *Message) healthText() health.Text {
 	t := health.Text{English: m.Text, ID: m.ID}
 	for _, part := range m.Parts {
 		t.Parts = append(t.Parts, part.healthText())
 	}
 	return t
+}
+
+// MaskProblem masks the text, or a part of the text, of a kind of health problem.
+func MaskProblem(kind, text string) string {
+	if (health.Problem{Kind: kind}).Diagnostic() {
+		return redact.Diagnostic(text)
+	}
+	return redact.Text(text)
 }
