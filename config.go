@@ -36,6 +36,8 @@ type schedulerConfig struct {
 	taskDefaults map[string]*runSettings // run defaults of locally handled tasks
 	inputs       map[string]inputChecker // of those tasks
 	stubs        map[string]handlerStub  // by task; see schedulertest.Stub
+	cronTasks    map[string]bool         // those of WithCron
+	inMemory     bool                    // see WithoutDataDir
 	sandbox      *sandbox.Sandbox        // nil outside of schedulertest.Run
 
 	codec          Codec // Config.Codec is its internal adapter
@@ -92,6 +94,7 @@ func defaultConfig() *schedulerConfig {
 		taskDefaults: make(map[string]*runSettings),
 		inputs:       make(map[string]inputChecker),
 		stubs:        make(map[string]handlerStub),
+		cronTasks:    make(map[string]bool),
 		drainTimeout: defaultDrainTimeout,
 	}
 }
@@ -111,6 +114,7 @@ func (c *schedulerConfig) apply(opts []Option) error {
 	if c.prune && c.App == "" {
 		c.addError(fmt.Errorf("WithPrune requires WithApp to identify the schedules it may delete: %w", ErrInvalid))
 	}
+	c.errs = append(c.errs, c.checkTimeouts()...)
 	c.checkCluster()
 	c.checkStandby()
 	if c.OpenLog != nil && c.Dir == "" && c.Storage == nil {
@@ -249,7 +253,7 @@ func (c *schedulerConfig) clone() *schedulerConfig {
 	d.Handlers, d.taskDefaults, d.inputs = maps.Clone(c.Handlers), maps.Clone(c.taskDefaults), maps.Clone(c.inputs)
 	d.calendars, d.Queues, d.Triggers = maps.Clone(c.calendars), maps.Clone(c.Queues), maps.Clone(c.Triggers)
 	d.Tenants, d.Batched, d.stubs = maps.Clone(c.Tenants), maps.Clone(c.Batched), maps.Clone(c.stubs)
-	d.FeedTasks = maps.Clone(c.FeedTasks)
+	d.FeedTasks, d.cronTasks = maps.Clone(c.FeedTasks), maps.Clone(c.cronTasks)
 	d.Tasks, d.schedules, d.sources = slices.Clip(c.Tasks), slices.Clip(c.schedules), slices.Clip(c.sources)
 	d.background, d.Middleware = slices.Clip(c.background), slices.Clip(c.Middleware)
 	return &d

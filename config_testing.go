@@ -76,10 +76,11 @@ func (c *schedulerConfig) checkStubs() error {
 func enqueueOnly() Option {
 	return optionFunc(func(c *schedulerConfig) {
 		kept := defaultConfig()
-		kept.errs, kept.LogHandler, kept.Slots = c.errs, slog.DiscardHandler, NoWorkers
+		kept.errs, kept.LogHandler, kept.Slots = append(c.errs, c.checkTimeouts()...), slog.DiscardHandler, NoWorkers
 		kept.MaxPayload, kept.Codec, kept.codec = c.MaxPayload, c.Codec, c.codec
 		kept.Queues, kept.Tenants, kept.strictValues = c.Queues, c.Tenants, c.strictValues
 		kept.zone, kept.calendars, kept.Triggers = c.zone, c.calendars, c.Triggers
+		kept.Edition, kept.inMemory = c.Edition, true
 		kept.Tasks = slices.AppendSeq(slices.Clip(c.Tasks), maps.Keys(c.Handlers))
 		WithRetention(Retention{}).applyScheduler(kept)
 		*c = *kept

@@ -111,7 +111,7 @@ func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates boo
 	if len(calls) == 0 {
 		return nil, res, nil
 	}
-	if err := reviewCalls(ctx, s, calls); err != nil {
+	if err := reviewCalls(ctx, s, editionOf(s), calls); err != nil {
 		return nil, res, err
 	}
 	e, err := newEnqueue(ctx, componentsOf(s).cfg.Edition, calls, componentsOf(s).cfg.MaxPayload, hosts(s, worker.Current(ctx)))

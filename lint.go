@@ -73,7 +73,7 @@ func (f Finding) String() string {
 //   - under the rule "option", this node's options that replace a codec, hook, backup
 //     destination or key, a partial [Backoff] or [Retention] that lifts a limit, and a
 //     data directory on a network or shared file system
-//   - under the rule "edition", an application whose nodes and Go workers have differed in
+//   - under the rule "edition", an application whose nodes and workers have differed in
 //     [WithEdition] for over an hour
 //   - under the rule "ignored", as notes, changes of [Paused] and [WithCalendar] that have no
 //     effect because the schedule or calendar exists

@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/workflow"
@@ -185,7 +186,7 @@ func ownExtensions(c Client) (_ bridge.Extensions[SignalRequest, RunID, Run], ok
 	s := local.embedded()
 	return bridge.Extensions[SignalRequest, RunID, Run]{
 		Lookup: localLookup{s}, Schedules: s.scheduleService, ReadStream: s.readStream, SendRequest: s.sendRequest, AwaitReply: s.awaitReply,
-		Usage: s.reporter,
+		Usage: s.reporter, Edition: func() edition.Edition { return editionOf(s) },
 	}, true
 }
 

@@ -41,6 +41,7 @@ func WithCron(name, expr string, f func(ctx context.Context) error, opts ...Sche
 		if f != nil {
 			work = func(ctx context.Context, _ None) error { return f(ctx) }
 		}
+		c.cronTasks[name] = true // its ticks have a default timeout
 		WithFunc(job, work).applyScheduler(c)
 		WithSchedule(name, Cron(expr), job.With(None{}), opts...).applyScheduler(c)
 	})

@@ -12,8 +12,8 @@ import (
 )
 
 // WithDataDir persists all state in dir, creating it if necessary. Only one
-// Scheduler can use a directory at a time. By default, state is held in memory and
-// lost when the process exits.
+// Scheduler can use a directory at a time. Without this option, state is held in
+// memory and lost when the process exits; [WithEdition] then requires [WithoutDataDir].
 func WithDataDir(dir string) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		if dir == "" {
@@ -21,6 +21,13 @@ func WithDataDir(dir string) Option {
 		}
 		c.Dir = dir
 	})
+}
+
+// WithoutDataDir keeps all state in memory, where it is lost when the process exits. That is
+// the default, but with [WithEdition] a node must ask for it. Of this option and
+// [WithDataDir], the later one applies. It has no effect on a remote worker.
+func WithoutDataDir() Option {
+	return optionFunc(func(c *schedulerConfig) { c.Dir, c.inMemory = "", true })
 }
 
 // WithLog selects the Raft log store; for example, boltlog.Open uses
@@ -71,8 +78,8 @@ var defaultRetention = Retention{MaxAge: 7 * 24 * time.Hour, MaxRuns: 10_000_000
 // WithRetention limits the history of finished runs and ticks. The default is 7
 // days, 10 million runs, 20 million tick records or 8 GiB, whichever is reached first.
 //
-// r replaces all of these. The scheduler warns if it sets some fields, but leaves runs or
-// ticks without a limit.
+// r replaces all of these. If it sets some fields, but leaves runs or ticks without a
+// limit, the scheduler warns. With [WithEdition], that is an error.
 func WithRetention(r Retention) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		if r.MaxAge < 0 || r.FailedMaxAge < 0 || r.MaxRuns < 0 || r.MaxTicks < 0 || r.MaxBytes < 0 {

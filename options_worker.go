@@ -13,6 +13,8 @@ import (
 // WithHandler registers the function that executes a task. Handlers run
 // concurrently, up to [WithConcurrency], and may be called before Start returns if
 // runs are already pending. They reach the scheduler through [Execution.Client].
+//
+// With [WithEdition], the task must have a [Timeout], [HeartbeatTimeout] or [TotalTimeout].
 func WithHandler[In, Out any](task Task[In, Out], f func(ctx context.Context, in In) (Out, error)) Option {
 	if f == nil {
 		return errorOption(fmt.Errorf("handler of task %q is nil: %w", task.name, ErrInvalid))

@@ -254,7 +254,8 @@ func ForTenant(name string) RunOption {
 	return tenantOption(name)
 }
 
-// NoTimeout, passed to [Timeout], disables a scheduled run's default timeout.
+// NoTimeout, passed to [Timeout], disables a scheduled run's default timeout. It also
+// satisfies [WithEdition], which requires a timeout for each task that has a handler.
 const NoTimeout time.Duration = store.NoTimeout
 
 // Timeout cancels each attempt's context after d, with cause [ErrTimeout]. A handler
@@ -338,7 +339,8 @@ type Backoff struct {
 }
 
 // Retry sets how handler errors are retried. It replaces the task's whole [Backoff], so the
-// scheduler warns if b sets only other fields and thereby raises the task's Attempts.
+// scheduler warns if b sets only other fields and thereby raises the task's Attempts. With
+// [WithEdition], such a call is refused.
 func Retry(b Backoff) RunOption {
 	return runOption(func(s *runSettings) {
 		retry, err := runspec.Backoff(b).Retry()

@@ -59,8 +59,12 @@ func componentsFor(cfg *schedulerConfig, n *node.Node) *schedulerComponents {
 
 // New creates a scheduler without starting it. It reports all invalid options in one
 // error. To register handlers that depend on the scheduler, use [Scheduler.Add].
+// [WithEdition] lists the mistakes that an edition also refuses.
 func New(opts ...Option) (*Scheduler, error) {
 	cfg, err := newSchedulerConfig(opts)
+	if storageErr := cfg.checkStorage(); storageErr != nil {
+		err = errors.Join(err, storageErr)
+	}
 	if err != nil {
 		return nil, err
 	}

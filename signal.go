@@ -355,7 +355,7 @@ func (s *Scheduler) prepareSignal(ctx context.Context, req *SignalRequest) (*sto
 	if err := req.validate(cfg.MaxPayload); err != nil || req.Start == nil {
 		return nil, err
 	}
-	if err := reviewCall(ctx, s, req.Start); err != nil {
+	if err := reviewCall(ctx, s, cfg.Edition, req.Start); err != nil {
 		return nil, err
 	}
 	e, err := newEnqueue(ctx, cfg.Edition, []Call{*req.Start}, cfg.MaxPayload, false)

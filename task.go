@@ -22,8 +22,8 @@ import (
 )
 
 // A Task is a named kind of work with typed input and output, both encoded as JSON.
-// Declare it once and share the value between producers and workers. For values that JSON
-// changes, see [WithStrictValues].
+// Declare it once and share the value between producers and workers. With [WithEdition], an
+// input that JSON would change is refused; for other values, see [WithStrictValues].
 type Task[In, Out any] struct {
 	name string
 	base *runSettings
@@ -35,6 +35,9 @@ type None = struct{}
 // NewTask declares a task. The options are defaults for its runs. If the name, an
 // option or a type is invalid, the first call that uses the task returns
 // [ErrInvalid].
+//
+// With [WithEdition], a task that has a handler needs [Timeout], [HeartbeatTimeout] or
+// [TotalTimeout] among its defaults.
 //
 // Nodes and workers register the defaults of the tasks they handle with the cluster,
 // which applies them to runs that only name the task, as over HTTP. With [WithEdition],
@@ -69,7 +72,7 @@ func (t Task[In, Out]) Name() string { return t.name }
 // the input cannot be encoded as JSON, or is nested more than 1,000 levels deep, using
 // the Call returns [ErrInvalid].
 func (t Task[In, Out]) With(in In, opts ...RunOption) Call {
-	return newCall(t.base, opts, payload.Encode(t.name, in))
+	return newCall(t.base, opts, payload.EncodeInput(t.name, in))
 }
 
 // newCall returns a call of a task, given the outcome of encoding its input.
@@ -110,7 +113,7 @@ func enqueueCall(ctx context.Context, c Client, task string, call Call) (futureR
 // EnqueueMany atomically enqueues one run per input, applying opts to each. See
 // [Scheduler.EnqueueMany] for limits and errors.
 func (t Task[In, Out]) EnqueueMany(ctx context.Context, c Client, ins []In, opts ...RunOption) ([]Future[Out], error) {
-	ids, ok, err := enqueueInputs(ctx, c, t.name, t.base, opts, len(ins), func(i int) payload.Encoded { return payload.Encode(t.name, ins[i]) })
+	ids, ok, err := enqueueInputs(ctx, c, t.name, t.base, opts, len(ins), func(i int) payload.Encoded { return payload.EncodeInput(t.name, ins[i]) })
 	if !ok {
 		return nil, err
 	}

@@ -55,7 +55,7 @@ func handlerClient(ctx context.Context) (c Client) {
 // newReviewedEnqueue is [newEnqueue] after [reviewCalls], for a client of another package.
 func newReviewedEnqueue(ctx context.Context, client any, ed edition.Edition, calls []Call, maxPayload int, fromLocalHandler bool) (*store.Enqueue, error) {
 	c, _ := client.(Client)
-	if err := reviewCalls(ctx, c, calls); err != nil {
+	if err := reviewCalls(ctx, c, ed, calls); err != nil {
 		return nil, err
 	}
 	e, err := newEnqueue(ctx, ed, calls, maxPayload, fromLocalHandler)
@@ -102,13 +102,13 @@ func newReviewedDefinition(ctx context.Context, c Client, s ScheduleSpec) (*reco
 	if err != nil {
 		return d, err
 	}
-	return d, reviewCall(ctx, c, scheduledCall(s.Call, s.Options))
+	return d, reviewCall(ctx, c, clientEdition(c), scheduledCall(s.Call, s.Options))
 }
 
 // reviewCalls is [reviewCall] for the calls of an enqueue.
-func reviewCalls(ctx context.Context, c Client, calls []Call) error {
+func reviewCalls(ctx context.Context, c Client, ed edition.Edition, calls []Call) error {
 	for i := range calls {
-		if err := reviewCall(ctx, c, &calls[i]); err != nil {
+		if err := reviewCall(ctx, c, ed, &calls[i]); err != nil {
 			return opError(err, "enqueue %q", calls[i].Task())
 		}
 	}
@@ -116,8 +116,8 @@ func reviewCalls(ctx context.Context, c Client, calls []Call) error {
 }
 
 // reviewCall reports the probable mistakes of a call that is about to be stored through c.
-// It returns an error only with [WithStrictValues].
-func reviewCall(ctx context.Context, c Client, call *Call) error {
+// It returns an error only if ed refuses one, or with [WithStrictValues].
+func reviewCall(ctx context.Context, c Client, ed edition.Edition, call *Call) error {
 	if !needsReview(call) {
 		return nil
 	}
@@ -128,7 +128,7 @@ func reviewCall(ctx context.Context, c Client, call *Call) error {
 			registered = componentsOf(s).node.Replica.TaskDefaults(call.Task())
 		}
 	}
-	return reportCall(reporterOf(ctx, c), call, registered)
+	return reportCall(reporterOf(ctx, c), ed, call, registered)
 }
 
 func needsReview(call *Call) bool {
@@ -142,16 +142,18 @@ func needsReview(call *Call) bool {
 
 // reportCall passes the probable mistakes of a call to r. registered is nil if the defaults
 // of its task are unknown.
-func reportCall(r *usage.Reporter, call *Call, registered *store.TaskDefaults) error {
+func reportCall(r *usage.Reporter, ed edition.Edition, call *Call, registered *store.TaskDefaults) error {
 	set := call.settings
 	before, after, once := set.replacedAttempts, set.spec.Retry.Attempts, set.spec.AtMostOnce
 	if set.byName() != 0 && registered != nil && registered.Spec != nil {
 		before, once = min(before, registered.Spec.Retry.Attempts), once || registered.Spec.AtMostOnce
 	}
 	if before != 0 && before < after && !once {
-		r.Option(call.Task(), message.LintAttemptsRaised, call.Task(), before, after)
+		if err := r.DiscardingOption(ed, call.Task(), message.LintAttemptsRaised, call.Task(), before, after); err != nil {
+			return err
+		}
 	}
-	return r.Loss(message.LintInputChanged, call.Task(), call.loss)
+	return r.InputLoss(ed, call.Task(), call.loss)
 }
 
 // scheduledCall returns call with the run options among those of its schedule.
@@ -178,9 +180,10 @@ func (c *schedulerConfig) noteCall(schedule string, call *Call) {
 	}
 }
 
-// noteReplaced records whether an option discards the value of an earlier one.
+// noteReplaced records whether an option discards the value of an earlier one. The options
+// of a dry run, such as [Scheduler.Check], may override those of New.
 func (c *schedulerConfig) noteReplaced(option string, replaced bool) {
-	if replaced {
+	if isDryRun := c.Usage != nil; replaced && !isDryRun {
 		c.replaced = append(slices.Clip(c.replaced), option)
 	}
 }
@@ -190,17 +193,22 @@ func sameCodec(a, b Codec) bool { return reflect.ValueOf(a).Comparable() && a ==
 
 // reportOptions passes the probable mistakes in c to r, and returns those that are errors.
 func reportOptions(r *usage.Reporter, c *schedulerConfig) (errs []error) {
+	discards := func(name, format string, args ...any) {
+		if err := r.DiscardingOption(c.Edition, name, format, args...); err != nil {
+			errs = append(errs, err)
+		}
+	}
 	for _, option := range c.replaced {
-		r.Option(option, message.LintOptionReplaced, option)
+		discards(option, message.LintOptionReplaced, option)
 	}
 
 	switch limits := Retention(c.Retention); {
 	case limits == Retention{}: // keeps everything on purpose
 	case limits.MaxAge > 0 || limits.MaxBytes > 0:
 	case limits.MaxRuns == 0:
-		r.Option("", message.LintRunsKeptForever)
+		discards("", message.LintRunsKeptForever)
 	case limits.MaxTicks == 0:
-		r.Option("", message.LintTicksKeptForever)
+		discards("", message.LintTicksKeptForever)
 	}
 
 	for _, d := range c.calls {
@@ -208,7 +216,7 @@ func reportOptions(r *usage.Reporter, c *schedulerConfig) (errs []error) {
 		if base := c.taskDefaults[d.call.Task()]; base != nil {
 			registered = base.asDefaults()
 		}
-		if err := reportCall(r, d.call, registered); err != nil {
+		if err := reportCall(r, c.Edition, d.call, registered); err != nil {
 			errs = append(errs, fmt.Errorf("schedule %q: %w", d.schedule, err))
 		}
 	}
@@ -222,10 +230,9 @@ func lintUsage(c *schedulerConfig, declared []Option) (found []Finding, errs []e
 	for _, o := range declared {
 		o.applyScheduler(all)
 	}
-	all.replaced = c.replaced // a caller may pass the options of New again
 
 	r := c.Usage.DryRun()
-	errs = reportOptions(r, all)
+	errs = append(reportOptions(r, all), all.checkTimeouts()...)
 	for _, w := range r.Warnings() {
 		severity := Warning
 		if w.Rule == usage.RuleEffect {

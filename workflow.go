@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
@@ -132,7 +133,7 @@ func Finally() StepOption {
 // step, which does not run twice. The scheduler records some outcomes in steps of
 // its own, whose names start with "$".
 func (t Task[In, Out]) Step(ctx context.Context, name string, in In, opts ...StepOption) Future[Out] {
-	return Future[Out]{futureRef: declareTaskStep(ctx, t.base, name, payload.Encode(t.name, in), nil, opts)}
+	return Future[Out]{futureRef: declareTaskStep(ctx, t.base, name, payload.EncodeInput(t.name, in), nil, opts)}
 }
 
 // From is [Task.Step] with the result of another workflow step as the input.
@@ -142,7 +143,7 @@ func (t Task[In, Out]) From(ctx context.Context, name string, in Future[In], opt
 	if in.value != nil {
 		value, source = *in.value, nil
 	}
-	return Future[Out]{futureRef: declareTaskStep(ctx, t.base, name, payload.Encode(t.name, value), source, opts)}
+	return Future[Out]{futureRef: declareTaskStep(ctx, t.base, name, payload.EncodeInput(t.name, value), source, opts)}
 }
 
 // declareTaskStep declares a step that runs a task, given the outcome of encoding its input.
@@ -154,10 +155,18 @@ func declareTaskStep(ctx context.Context, task *runSettings, name string, input 
 		call.err = cmp.Or(source.err, call.err)
 		call = call.from(futureSource(ctx, source), o)
 	}
-	if err := reviewCall(ctx, handlerClient(ctx), &call); err != nil {
-		call.err = err
-	}
+	call.err = cmp.Or(call.err, reviewStep(ctx, &call, o))
 	return declareStep(ctx, "step", name, call, o)
+}
+
+// reviewStep is [reviewCall] for a task step. An attempt that has ended cannot wait for a fix, so
+// the edition does not refuse its cleanup steps.
+func reviewStep(ctx context.Context, call *Call, o *stepSettings) error {
+	ed := edition.None
+	if x := worker.Current(ctx); x != nil && (o.step.When == store.StepNow || !x.Ended()) {
+		ed = workerbridge.EditionOf(x)
+	}
+	return reviewCall(ctx, handlerClient(ctx), ed, call)
 }
 
 // resultRefPrefix prefixes an input that refers to the result of another run, whose

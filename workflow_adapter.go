@@ -206,6 +206,9 @@ func declareStep(ctx context.Context, noun, name string, call Call, o *stepSetti
 	if err == nil {
 		id, err = f.DeclareGuarded(ctx, n, spec, bound.input)
 	}
+	if usage.IsRefusal(err) {
+		return futureRef{err: f.Refuse(ctx, opError(err, "%s %q", noun, name))}
+	}
 	if err != nil {
 		return futureRef{err: f.NoteUndeclared(ctx, opError(err, "%s %q", noun, name))}
 	}
@@ -218,9 +221,9 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call *Call, 
 	name = strings.Clone(name) // the step is buffered; see package detach
 
 	// An existing step keeps its options and input. An option that is computed from a
-	// deadline may have become invalid since, and the input may predate the nesting limit
-	// or WithStrictValues.
-	inputRejected := errors.Is(call.err, runspec.ErrInputTooDeep) || usage.IsLoss(call.err)
+	// deadline may have become invalid since, and the input may predate the nesting limit,
+	// WithStrictValues or the edition.
+	inputRejected := errors.Is(call.err, runspec.ErrInputTooDeep) || usage.IsLoss(call.err) || usage.IsRefusal(call.err)
 	if call.settings != nil && call.err != nil && (errors.Is(call.err, call.settings.err) || inputRejected) {
 		if recorded, err := f.Recorded(ctx, name, o.repeat); err != nil || recorded {
 			call.err = err
@@ -345,7 +348,10 @@ func (*continueAsNewError) Error() string { return "scheduler: continue as new" 
 func (*continueAsNewError) ContinuesAsNew() {}
 
 func (f *workflowAttempt) newContinuation(ctx context.Context, call Call) (*continueAsNewError, error) {
-	switch err := cmp.Or(call.check(f.maxPayload), reviewCall(ctx, f.client, &call)); {
+	hasSteps, _ := f.HasSteps() // otherwise there is no cleanup, and a replay would repeat all work
+	switch err := cmp.Or(call.check(f.maxPayload), reviewCall(ctx, f.client, workerbridge.EditionOf(f.attempt), &call)); {
+	case usage.IsRefusal(err) && hasSteps:
+		return nil, f.Refuse(ctx, opError(err, "continue as new"))
 	case err != nil:
 		return nil, Permanent(err)
 	case call.Task() != f.attempt.Task():

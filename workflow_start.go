@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -31,7 +32,8 @@ import (
 //
 // Errors: [ErrInvalid] outside of a handler, and for [WithID]; [ErrDuplicate] if the name is
 // in use; [ErrUnknownTask]; [ErrPayloadTooLarge]; [ErrFormatLevel] below format level 10. A
-// temporary failure, such as a lost leader, ends the attempt instead.
+// temporary failure, such as a lost leader, ends the attempt instead. So does a call that
+// [WithEdition] refuses.
 func (t Task[In, Out]) Start(ctx context.Context, name string, in In, opts ...RunOption) (f Future[Out], err error) {
 	f.futureRef, err = startRun(ctx, name, t.With(in, opts...))
 	return f, err
@@ -44,6 +46,10 @@ func startRun(ctx context.Context, name string, call Call) (futureRef, error) {
 		return futureRef{err: err}, err
 	}
 	id, err := f.start(ctx, strings.Clone(name), call)
+	if usage.IsRefusal(err) {
+		err = f.Refuse(ctx, opError(err, "start %q", name))
+		return futureRef{err: err}, err
+	}
 	if err != nil {
 		err = f.NoteMisuse(opError(err, "start %q", name))
 		return futureRef{err: err}, err
@@ -70,7 +76,7 @@ func (f *workflowAttempt) start(ctx context.Context, name string, call Call) (id
 // newStart builds the command that enqueues call for the workflow. The node assigns the
 // run's ID, and the state adds the workflow's metadata.
 func (f *workflowAttempt) newStart(ctx context.Context, call Call) (*store.Enqueue, error) {
-	if err := cmp.Or(call.check(f.maxPayload), reviewCall(ctx, f.client, &call)); err != nil {
+	if err := cmp.Or(call.check(f.maxPayload), reviewCall(ctx, f.client, workerbridge.EditionOf(f.attempt), &call)); err != nil {
 		return nil, err
 	}
 	if !call.settings.id.IsZero() {

@@ -18,6 +18,13 @@ func (c *Config) hasCredentials() bool { return c.Password != "" || c.Token != "
 // password, token or Authorize function is set.
 func (c *Config) localOnly() bool { return !c.hasCredentials() && c.Authorize == nil }
 
+var errNoCredentials = fmt.Errorf("%w: the console has no credentials; set Password, Token or Authorize in console.Config, or AllowLocal for development", errForbidden)
+
+func rejectWithoutCredentials(w http.ResponseWriter, _ *http.Request) {
+	setSecurityHeaders(w.Header())
+	toProblem(errNoCredentials).write(w)
+}
+
 // authenticate reports whether r has a valid password or token, or none is required.
 func (c *Config) authenticate(r *http.Request) bool {
 	if !c.hasCredentials() {

@@ -12,6 +12,7 @@ import (
 // console logs a warning and serves only requests that appear to be local. That
 // check is a convenience for development, not access control: it cannot exclude
 // other users of the machine or a proxy that leaves no trace in the request.
+// With [scheduler.WithEdition], it also requires AllowLocal.
 type Config struct {
 	// Title is the application name shown in the UI.
 	Title string
@@ -57,6 +58,11 @@ type Config struct {
 	// Token, if not empty, requires the header "Authorization: Bearer <token>".
 	// If Password is also set, a request may present either.
 	Token string
+
+	// AllowLocal lets a console without Password, Token or Authorize serve local
+	// requests although its scheduler has an edition. Otherwise such a console logs an
+	// error and rejects every request. It has no effect if one of the three is set.
+	AllowLocal bool
 
 	// AllowBackup enables backup downloads, which contain all data without
 	// redaction. A user also needs an unrestricted scope and the actions [Backup],

@@ -7,19 +7,27 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/health"
 )
 
 // New returns a handler that serves the web console and HTTP API under any mount
 // path; see [Config.Path]. API requests return 503 until the scheduler is started.
 // Event streams end when the scheduler or the HTTP server shuts down.
+//
+// If s has an edition and c has neither credentials nor [Config.AllowLocal], New logs an
+// error, and the handler responds to every request with 403.
 func New(s *scheduler.Scheduler, c Config) http.Handler {
 	log := internals.Node(s).Logger()
 	if c.User == nil && c.hasCredentials() {
 		c.User = credentialUser
 	}
+	if c.localOnly() && !c.AllowLocal && internals.Node(s).Follows(edition.ExplicitConsoleAccess) {
+		log.Error("console rejects every request", keyError, errNoCredentials)
+		return http.HandlerFunc(rejectWithoutCredentials)
+	}
 	if c.localOnly() {
-		log.Warn("console has no authentication and serves only local requests; do not expose it through a proxy until Password, Token or Authorize is set in console.Config")
+		log.Warn("console has no authentication and serves only local requests; do not expose it through a proxy until Password, Token or Authorize is set in console.Config; edition 2027 refuses this unless AllowLocal is set")
 		internals.Node(s).AddHealthCheck(func() []health.Problem { return []health.Problem{health.ConsoleOpen.New("")} })
 	}
 

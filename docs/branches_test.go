@@ -15,7 +15,7 @@ import (
 
 var (
 	PackParcel = scheduler.NewTask[string, string]("pack parcel")
-	MailParcel = scheduler.NewTask[string, string]("mail parcel")
+	MailParcel = scheduler.NewTask[string, string]("mail parcel", scheduler.Timeout(time.Minute))
 	BillOrder  = scheduler.NewTask[string, string]("bill order")
 	Pledge     = scheduler.NewSignal[int]("pledge")
 )
@@ -134,7 +134,7 @@ func TestBranches_GuideWorkflows(t *testing.T) {
 }
 
 func TestBranches_LateParcelIsNeverMailed(t *testing.T) {
-	task := scheduler.NewTask[string, string]("workflow")
+	task := scheduler.NewTask[string, string]("workflow", apitest.Untimed)
 	for _, edition := range [][]scheduler.Option{nil, {scheduler.WithEdition(2027)}} {
 		var recovered atomic.Bool
 		mail := func(_ context.Context, parcel string) (string, error) {

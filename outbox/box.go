@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -29,7 +30,8 @@ type Box struct {
 	table    string
 	notify   bool
 	codec    worker.Codec // may be nil
-	err      error        // configuration error, returned by every call
+	edition  edition.Edition
+	err      error // configuration error, returned by every call
 
 	ids          node.IDGenerator
 	onceCalls    idempotencyKeyTracker
@@ -62,6 +64,20 @@ func Codec(c scheduler.Codec) Option {
 			return
 		}
 		b.codec = root.Codec(scheduler.WithCodec(c))
+	}
+}
+
+// Edition applies the rules of [scheduler.WithEdition] to the calls that the Box accepts. It
+// then refuses an input that JSON would change, and takes the options that a task leaves unset
+// from the registered task. The edition of the relay's node does not apply to them.
+func Edition(year int) Option {
+	e, err := edition.Parse(year)
+	payload.Follow(e)
+	return func(b *Box) {
+		if err != nil {
+			b.err = fmt.Errorf("outbox: %w: %w", err, scheduler.ErrInvalid)
+		}
+		b.edition = e
 	}
 }
 
@@ -117,7 +133,7 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 	if b.err != nil || len(calls) == 0 {
 		return nil, b.err
 	}
-	e, err := root.Calls(ctx, nil, edition.None, calls, maxPayload, true)
+	e, err := root.Calls(ctx, nil, b.edition, calls, maxPayload, true)
 	if err != nil {
 		return nil, fmt.Errorf("outbox: %w", err)
 	}

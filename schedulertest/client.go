@@ -45,8 +45,8 @@ type provider = bridge.Provider
 // NewClient returns a client that is closed when the test ends.
 //
 // opts may be the production options. Only their task names, queue and tenant limits,
-// payload limit, codec, zone, calendars and triggers apply. If they name no tasks, every
-// task is accepted.
+// payload limit, codec, zone, calendars, triggers and edition apply. If they name no tasks,
+// every task is accepted.
 func NewClient(tb testing.TB, opts ...scheduler.Option) *Client {
 	tb.Helper()
 	s, err := scheduler.New(append(slices.Clip(opts), internals.EnqueueOnly())...)
@@ -66,7 +66,7 @@ func NewClient(tb testing.TB, opts ...scheduler.Option) *Client {
 	c := &Client{tb: tb, sched: s, anyTask: anyTask, seen: make(map[scheduler.RunID]bool)}
 	c.provider = bridge.Provide(bridge.Extensions[scheduler.SignalRequest, scheduler.RunID, scheduler.Run]{
 		Lookup: recordedLookup{internals.Lookup(s), s}, Schedules: c.schedules, SendRequest: c.sendRequest, AwaitReply: refuseReply,
-		Usage: func() *usage.Reporter { return internals.Usage(s) },
+		Usage: func() *usage.Reporter { return internals.Usage(s) }, Edition: internals.Node(s).Edition,
 	})
 	return c
 }

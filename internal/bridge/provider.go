@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
@@ -19,6 +20,9 @@ type Extensions[Request, RunID, Run any] struct {
 
 	// Usage returns the reporter of the client's scheduler or worker, or nil if it has none.
 	Usage func() *usage.Reporter
+
+	// Edition returns the edition that governs the client's calls.
+	Edition func() edition.Edition
 
 	// Schedules serves scheduler.SchedulesOf.
 	Schedules func(context.Context) (reconcile.Service, error)

@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/cli/cmdline"
 	"github.com/escapement-go/scheduler/internal/commandfile"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/reload"
 )
 
@@ -60,7 +61,7 @@ func (l *scheduleLinter) lintCommands(path string, text []byte) error {
 		return err
 	}
 	opts, _, err := reload.Handlers(file, l.getenv)
-	if err != nil {
+	if err := errors.Join(err, file.CheckEdition(edition.None)); err != nil {
 		return err
 	}
 

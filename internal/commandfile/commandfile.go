@@ -18,6 +18,7 @@ import (
 
 // A File is the content of a commands file.
 type File struct {
+	Edition   Edition              `yaml:"edition,omitempty"` // first, so that commands can be appended to a written file
 	Variables map[Text]VariableSet `yaml:"variables,omitempty"`
 	Prune     bool                 `yaml:"prune,omitempty"` // remove the queues and tenants that leave the file
 	Queues    Limits               `yaml:"queues,omitempty"`
@@ -48,8 +49,9 @@ type Command struct {
 	Container *Container `yaml:"container,omitempty"`
 	HTTP      *Request   `yaml:"http,omitempty"`
 
-	line    int
-	options runspec.OptionValues // Defaults, parsed
+	line       int
+	hasTimeout bool                 // among its Defaults
+	options    runspec.OptionValues // Defaults, parsed
 }
 
 // A Program holds the fields of a [Command] that describe a process.

@@ -95,9 +95,11 @@ func (c *Command) parseDefaults() error {
 		c.options[name] = value
 	}
 
-	if _, _, err := c.options.Apply(nil, runspec.RunTemplate{Spec: new(runspec.Default(string(c.Task)))}); err != nil {
+	merged, _, err := c.options.Apply(nil, runspec.RunTemplate{Spec: new(runspec.Default(string(c.Task)))})
+	if err != nil {
 		return fmt.Errorf("line %d: task %q: %w", c.line, c.Task, err)
 	}
+	c.hasTimeout = runspec.HasTimeout(merged.Spec)
 	return nil
 }
 

@@ -7,6 +7,7 @@ package edition
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 )
 
@@ -48,6 +49,21 @@ const (
 	// and overlap policies until it returns.
 	CanceledHandlersCount
 
+	// ExplicitStorage refuses a node that neither has a data directory nor declines one.
+	ExplicitStorage
+
+	// RequiredTimeouts refuses a handler whose task has no timeout.
+	RequiredTimeouts
+
+	// ExplicitConsoleAccess refuses a console that neither has credentials nor allows local access.
+	ExplicitConsoleAccess
+
+	// StrictOptions refuses an option that discards an earlier one, or a part of one.
+	StrictOptions
+
+	// LosslessInputs refuses an input that JSON would change.
+	LosslessInputs
+
 	ruleCount
 )
 
@@ -64,6 +80,11 @@ var introduced = [ruleCount]Edition{
 	ContextCauses:             2027,
 	RetriedForbidden:          2027,
 	CanceledHandlersCount:     2027,
+	ExplicitStorage:           2027,
+	RequiredTimeouts:          2027,
+	ExplicitConsoleAccess:     2027,
+	StrictOptions:             2027,
+	LosslessInputs:            2027,
 }
 
 // An Edition is a frozen set of rules, named by a year.
@@ -75,6 +96,9 @@ const None Edition = 0
 // known lists the editions of this release, oldest first.
 var known = [...]Edition{2027}
 
+// Known returns the editions of this release, oldest first.
+func Known() []Edition { return slices.Clone(known[:]) }
+
 // Parse returns the edition of a year, or an error that lists the known ones.
 func Parse(year int) (Edition, error) {
 	for _, e := range known {
@@ -83,6 +107,14 @@ func Parse(year int) (Edition, error) {
 		}
 	}
 	return None, fmt.Errorf("edition must be one of %v, got %d", known, year)
+}
+
+// ParseField is [Parse] for a field whose zero value selects [None].
+func ParseField(year int) (Edition, error) {
+	if year == 0 {
+		return None, nil
+	}
+	return Parse(year)
 }
 
 // Has reports whether r applies under e.

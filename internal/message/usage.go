@@ -2,11 +2,14 @@ package message
 
 // Warnings about options.
 const (
-	LintOptionReplaced   = "%v is passed more than once, so only the last one takes effect"
+	LintOptionReplaced   = "%v is passed more than once, so only the last one takes effect: remove one, or combine them"
 	LintAttemptsRaised   = "a Backoff without Attempts raises the attempts of task %q from %d to %d: set Attempts too"
 	LintRunsKeptForever  = "WithRetention replaces all default limits, so successful runs are never deleted: set MaxAge, MaxRuns or MaxBytes"
 	LintTicksKeptForever = "WithRetention replaces all default limits, so the tick history is never deleted: set MaxAge, MaxTicks or MaxBytes"
 )
+
+// UsageEditionRemedy ends each warning that the edition turns into an error.
+const UsageEditionRemedy = "; edition 2027 refuses this mistake"
 
 // Warnings about values that change when they are stored. The last argument is a loss.
 const (

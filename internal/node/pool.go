@@ -63,6 +63,9 @@ func (c *Config) NewPool(cfg worker.Config) (*worker.Pool, error) {
 // Follows reports whether rule applies in this process.
 func (n *Node) Follows(rule edition.Rule) bool { return n.cfg.Edition.Has(rule) }
 
+// Edition returns the edition of this node.
+func (n *Node) Edition() edition.Edition { return n.cfg.Edition }
+
 // Middleware wraps each attempt. next calls the handler.
 type Middleware = func(ctx context.Context, next func(ctx context.Context) error) error
 

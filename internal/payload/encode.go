@@ -31,25 +31,33 @@ const (
 	Exact Mode = 1 << iota
 	// Unsampled compares the value even if it is not in the sample.
 	Unsampled
+
+	input // see [EncodeInput]
 )
 
 // Encode encodes a value that will be decoded as T. If it may lose data and is in the
 // sample, Encode compares it with its round trip. name, such as that of a task, selects the
 // sample, so that a rare use of a type is examined beside a frequent one.
-func Encode[T any](name string, v T) Encoded {
+func Encode[T any](name string, v T) Encoded { return encode(name, v, 0) }
+
+// EncodeInput is [Encode] for the input of a task. After [Follow], it also finds the
+// losses of inputs that are not in the sample.
+func EncodeInput[T any](task string, v T) Encoded { return encode(task, v, input) }
+
+func encode[T any](name string, v T, mode Mode) Encoded {
 	switch p := any(&v).(type) { // these need no allocation for an interface
 	case *string:
-		return encodeString(name, *p)
+		return encodeString(name, *p, mode)
 	case *int:
 		return encodeInt(*p)
 	}
-	return EncodeAs(name, reflect.TypeFor[T](), v, 0)
+	return EncodeAs(name, reflect.TypeFor[T](), v, mode)
 }
 
-func encodeString(name, v string) Encoded {
+func encodeString(name, v string, mode Mode) Encoded {
 	data, err := fastjson.Marshal(v)
 	if bytes.Contains(data, replacement) {
-		return EncodeAs(name, nil, v, 0)
+		return EncodeAs(name, nil, v, mode)
 	}
 	return Encoded{JSON: data, Err: err}
 }
@@ -78,9 +86,23 @@ func EncodeAs(name string, t reflect.Type, v any, mode Mode) (e Encoded) {
 	if t != nil && t != info.typ {
 		info = infoOf(t)
 	}
-	mayLose := info.lossy || bytes.Contains(e.JSON, replacement)
-	if mayLose && (mode&Unsampled != 0 || info.sample.take(name)) {
-		e.Loss = findLoss(addressable(info.typ, reflect.ValueOf(v)), e.JSON, comparison{exact: mode&Exact != 0})
+	replaced := bytes.Contains(e.JSON, replacement)
+	if !info.lossy && !replaced {
+		return e
+	}
+
+	compares := mode&Unsampled != 0 || info.sample.take(name)
+	if !compares && mode&input != 0 && checkInputs.Load() {
+		compares = replaced || !info.isEvidentlyKept(v)
+	}
+	if !compares {
+		return e
+	}
+
+	sent := addressable(info.typ, reflect.ValueOf(v))
+	e.Loss = findLoss(sent, e.JSON, comparison{exact: mode&Exact != 0})
+	if e.Loss != nil && mode&input != 0 {
+		e.Loss.unintended = findLoss(sent, e.JSON, comparison{trustsDecoders: true})
 	}
 	return e
 }

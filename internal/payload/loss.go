@@ -18,6 +18,17 @@ type Loss struct {
 
 	format string
 	types  []any // the format's arguments after Field
+
+	unintended *Loss
+}
+
+// Unintended returns the first loss of an input that is not the work of a custom unmarshaler,
+// such as a default that it fills in. It returns nil if there is none, or if l is nil.
+func (l *Loss) Unintended() *Loss {
+	if l == nil {
+		return nil
+	}
+	return l.unintended
 }
 
 // String describes the loss and its remedy.
@@ -56,6 +67,9 @@ type comparison struct {
 	contents bool           // also compare bytes, and the encodings of trusted values
 	visited  map[visit]bool // a custom marshaler may allow cycles
 
+	trustsDecoders bool // see [Loss.Unintended]
+	normalized     bool // inside a value whose unmarshaler is trusted, so only dropped data counts
+
 	// shallow is set inside a value with a marshaler, which may take a lock that the type does
 	// not show. Following a reference without that lock could crash the process.
 	shallow bool
@@ -68,6 +82,20 @@ type visit struct {
 
 func (c *comparison) compare(sent, got reflect.Value) *Loss {
 	info := infoOf(sent.Type())
+	if c.trustsDecoders && info.normalizes && !c.normalized {
+		inside := *c
+		inside.normalized = true
+		return inside.compare(sent, got)
+	}
+
+	loss := c.compareAs(info, sent, got)
+	if c.normalized && loss != nil && loss.format == message.LossDiffers {
+		return nil
+	}
+	return loss
+}
+
+func (c *comparison) compareAs(info *typeInfo, sent, got reflect.Value) *Loss {
 	marshaled := info.methods.marshals && (!c.bypassed || info.marshalsAt(sent))
 	switch {
 	case marshaled && info.hasLock: // only its marshaler can read it safely

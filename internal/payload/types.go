@@ -19,7 +19,9 @@ type typeInfo struct {
 	opaque  bool                 // see isOpaque
 	lossy   bool                 // a value can lose more than invalid UTF-8
 
-	hasLock bool // in its fields, or in theirs
+	hasLock    bool // in its fields, or in theirs
+	normalizes bool // see normalizesItself
+	shape      shape
 
 	// The marshalers that encoding/json skips in a value, and in a pointer to one.
 	skippedByValue, skippedByPointer skippedMarshalers
@@ -39,6 +41,7 @@ func infoOf(t reflect.Type) *typeInfo {
 		info.members, _ = inputfields.Members(t)
 		info.hasLock = containsLock(t, make(map[reflect.Type]bool))
 	}
+	info.normalizes, info.shape = normalizesItself(t), shapeOf(t)
 	info.skippedByValue.add(position{t, false}, make(map[position]bool))
 	info.skippedByPointer.add(position{t, true}, make(map[position]bool))
 	stored, _ := infos.LoadOrStore(t, info)
@@ -75,6 +78,24 @@ func isOpaque(t reflect.Type) bool {
 	}
 	for f := range t.Fields() {
 		if f.Anonymous && (methodsOf(f.Type).marshals || methodsOf(reflect.PointerTo(f.Type)).marshals) {
+			return false
+		}
+	}
+	return true
+}
+
+// normalizesItself reports whether t has an unmarshaler for its default encoding, which exists
+// to validate or change the value. One that comes from an embedded field does not count,
+// because it would drop the other fields.
+func normalizesItself(t reflect.Type) bool {
+	if methodsOf(reflect.PointerTo(t)) != (methodSet{unmarshals: true}) {
+		return false
+	}
+	if t.Kind() != reflect.Struct || t.NumField() == 1 {
+		return true
+	}
+	for f := range t.Fields() {
+		if f.Anonymous && methodsOf(reflect.PointerTo(pointee(f.Type))).unmarshals {
 			return false
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/commandfile"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/settle"
@@ -44,6 +45,9 @@ type Config struct {
 	Logger *slog.Logger
 
 	Supplemental bool // see [node.HandlerFeed]
+
+	// Edition is that of the process. Its rules apply to the file even if that names none.
+	Edition edition.Edition
 
 	// Slots, if set, returns the concurrency for commands whose max_running add up to n.
 	Slots func(n int) int
@@ -261,7 +265,7 @@ func (c *Commands) accept(text []byte) (set *node.HandlerSet, err error) {
 		_, set, err = Handlers(file, c.cfg.Getenv)
 	}
 	if err == nil {
-		err = checkUsersNamed(file)
+		err = errors.Join(checkUsersNamed(file), file.CheckEdition(c.cfg.Edition))
 	}
 	if err != nil {
 		return nil, &InvalidError{c.cfg.Path, err}

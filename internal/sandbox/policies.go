@@ -75,6 +75,7 @@ var Policies = map[string]Policy{
 	"scheduler.WithStrictScheduleFiles": Kept,
 	"scheduler.WithStrictValues":        Kept,
 	"scheduler.WithTasks":               Kept,
+	"scheduler.WithoutDataDir":          Kept,
 	"scheduler.WithoutOvertaking":       Kept,
 	"scheduler.WithTenant":              Kept,
 	"scheduler.WithWorkflowCheck":       Kept,

@@ -17,6 +17,7 @@ func (c *Config) CheckOptions(name string) []scheduler.Option {
 	}
 
 	opts := []scheduler.Option{scheduler.WithApp(name, generation), scheduler.WithTasks(c.tasks...)}
+	opts = append(opts, c.editionOptions()...)
 	if c.schedules != "" {
 		opts = append(opts, scheduler.WithScheduleFile(c.schedules))
 	}

@@ -3,6 +3,7 @@ package service
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"os"
@@ -16,6 +17,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/otlp"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
@@ -23,6 +25,7 @@ import (
 // A Config holds the settings of a service.
 type Config struct {
 	Worker   bool // it is a stateless worker, not a node
+	Edition  edition.Edition
 	HTTPAddr string
 	LogLevel slog.Level
 	Console  console.Config
@@ -84,6 +87,7 @@ func LoadConfig(env *Env) (*Config, error) {
 	mode := cmp.Or(env.Get("MODE"), "node")
 	cfg := &Config{
 		Worker:          mode == "worker",
+		Edition:         parseEnv(env, "EDITION", edition.None, parseEdition),
 		HTTPAddr:        cmp.Or(env.Get("HTTP_ADDR"), "localhost:8080"),
 		LogLevel:        parseEnv(env, "LOG_LEVEL", slog.LevelInfo, parseLevel),
 		OTLP:            otlp.Config{Enabled: env.flag("OTEL"), RunLogs: env.flag("OTEL_RUN_LOGS")},
@@ -106,6 +110,7 @@ func LoadConfig(env *Env) (*Config, error) {
 		Console: console.Config{
 			Password:     env.Get("CONSOLE_PASSWORD"),
 			Token:        env.Get("CONSOLE_TOKEN"),
+			AllowLocal:   env.flag("CONSOLE_ALLOW_LOCAL"),
 			AllowBackup:  env.flag("CONSOLE_ALLOW_BACKUP"),
 			AllowDelete:  env.flag("CONSOLE_ALLOW_DELETE"),
 			AllowResolve: env.flag("CONSOLE_ALLOW_RESOLVE"),
@@ -213,6 +218,29 @@ func guessConsoleURL(addr string) string {
 		host = cmp.Or(name, "localhost")
 	}
 	return "http://" + net.JoinHostPort(host, port) + "/"
+}
+
+func parseEdition(text string) (edition.Edition, error) {
+	year, _ := strconv.Atoi(text) // 0 is no edition's year
+	e, err := edition.Parse(year)
+	if err != nil {
+		return e, fmt.Errorf("must be one of %v", edition.Known())
+	}
+	return e, nil
+}
+
+// editionOptions returns the option that selects the edition, if there is one.
+func (c *Config) editionOptions() []scheduler.Option {
+	if c.Edition == edition.None {
+		return nil
+	}
+	return []scheduler.Option{scheduler.WithEdition(int(c.Edition))}
+}
+
+// EditionWith returns the edition of a process that also has the options of an application.
+func (c *Config) EditionWith(opts ...scheduler.Option) edition.Edition {
+	effective, _ := root.Inspect(opts...)
+	return cmp.Or(effective.Edition, c.Edition)
 }
 
 func parseLevel(text string) (level slog.Level, err error) {

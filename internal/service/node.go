@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
 	"github.com/escapement-go/scheduler/encryption"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/setting"
 	"github.com/escapement-go/scheduler/offsite"
 	"github.com/escapement-go/scheduler/worker/remote"
@@ -54,6 +56,9 @@ func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, op
 		return err
 	}
 
+	if !HasConsoleAccess(&cfg.Console) && root.Node(s).Follows(edition.ExplicitConsoleAccess) {
+		return errors.New("the console has no credentials: set CONSOLE_PASSWORD or CONSOLE_TOKEN, or pass --console-allow-local for development")
+	}
 	if err := mountConsole(mux, cfg.ConsolePath(), console.New(s, cfg.Console)); err != nil {
 		return err
 	}
@@ -88,6 +93,11 @@ func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, op
 		run = func(ctx context.Context) error { return cfg.statefulSet.run(ctx, s) }
 	}
 	return app.serveDuring(ctx, run, endpoints...)
+}
+
+// HasConsoleAccess reports whether c states who may use the console.
+func HasConsoleAccess(c *console.Config) bool {
+	return c.Password != "" || c.Token != "" || c.Authorize != nil || c.AllowLocal
 }
 
 func (app *App) nodeOptions(cfg *Config) []scheduler.Option {

@@ -78,7 +78,7 @@ func Run(ctx context.Context, cfg *Config, app App) error {
 		scheduler.WithConcurrency(cfg.concurrency),
 		scheduler.WithDrainTimeout(cfg.drainTimeout),
 	}
-	opts = slices.Concat(opts, cfg.capacity.options(), app.Telemetry.Options)
+	opts = slices.Concat(opts, cfg.editionOptions(), cfg.capacity.options(), app.Telemetry.Options)
 
 	if cfg.Worker {
 		return app.runWorker(ctx, cfg, mux, opts)

@@ -15,6 +15,7 @@ func (v Variable) Flag() string { return strings.ToLower(strings.ReplaceAll(v.Na
 // user can read the arguments of a process.
 var Variables = []Variable{
 	{"MODE", "`role` of this process: node (default) or worker"},
+	{"EDITION", "`year` of the edition, a set of safer defaults: 2027 (default none)"},
 	{"HTTP_ADDR", "listen `address` of the console, metrics and probes (default localhost:8080)"},
 	{"DATA_DIR", "data `directory` (default data)"},
 	{"SCHEDULES", "schedule `file`, or a directory of them; changes are reloaded"},
@@ -33,6 +34,7 @@ var Variables = []Variable{
 	{"OTEL_RUN_LOGS", "with --otel, also export the logs and output of runs"},
 	{"STANDBY", "start while another process owns the data directory, and take over when it exits"},
 	{"NODE_ID", "permanent `ID` of this node (default generated)"},
+	{"CONSOLE_ALLOW_LOCAL", "without credentials, serve the console to local clients; for development"},
 	{"CONSOLE_ALLOW_BACKUP", "let console users download backups"},
 	{"CONSOLE_ALLOW_DELETE", "let console users delete finished runs and purge their data"},
 	{"CONSOLE_ALLOW_RESOLVE", "let console users record the result of a failed run"},

@@ -94,8 +94,11 @@ func AwaitsReplay[E any](x E) bool { return operations[E]().AwaitsReplay(x) }
 // call creates it.
 func SharedState[E any](x E, create func() any) any { return operations[E]().SharedState(x, create) }
 
+// EditionOf returns the edition of the process that executes attempt x.
+func EditionOf[E any](x E) edition.Edition { return operations[E]().Edition(x) }
+
 // Follows reports whether rule applies in the process that executes attempt x.
-func Follows[E any](x E, rule edition.Rule) bool { return operations[E]().Edition(x).Has(rule) }
+func Follows[E any](x E, rule edition.Rule) bool { return EditionOf(x).Has(rule) }
 
 // AppendItem queues a stream item of attempt x. It blocks only while many items are queued.
 // plain is the item's value before the codec.

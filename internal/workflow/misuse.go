@@ -37,3 +37,15 @@ func (t *StepTracker) recordMisuseLocked(ctx context.Context) {
 	record := &store.Misuse{Fence: t.attempt.Fence(), Error: worker.CutError((*misuse).Error())}
 	_ = t.updateWaitsLocked(ctx, store.WaitUpdate{Misuse: record}) // the attempt fails anyway, and the next one records it
 }
+
+// Refuse ends the attempt because the process's edition refuses one of its calls. The run waits
+// for a fixed release, as after a mismatch. If the handler got the error instead, it could
+// start cleanup, or succeed without the step.
+//
+// The steps declared so far are stored first, so that a cancellation still runs their cleanup.
+func (t *StepTracker) Refuse(ctx context.Context, refusal error) error {
+	if err := t.withLock(ctx, t.flushLocked); err != nil {
+		return err
+	}
+	return t.AbortMismatch(refusal)
+}

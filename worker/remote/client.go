@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/payload"
 	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
@@ -63,10 +64,12 @@ func NewClient(cfg Config) (*Client, error) {
 
 func newClient(cfg Config, nodes *failoverConn) *Client {
 	c := &Client{nodes: nodes, ids: new(node.IDGenerator), codec: cfg.Codec}
+	c.edition, _ = edition.ParseField(cfg.Edition) // newFailoverConn has checked it
+	payload.Follow(c.edition)
 	c.provider = bridge.Provide(bridge.Extensions[scheduler.SignalRequest, scheduler.RunID, scheduler.Run]{
 		Lookup: lookupClient{nodes}, Schedules: schedulesClient{nodes}.open,
 		ReadStream: c.readStream, SendRequest: c.sendUpdate, AwaitReply: c.awaitReply,
-		Usage: func() *usage.Reporter { return c.usage },
+		Usage: func() *usage.Reporter { return c.usage }, Edition: func() edition.Edition { return c.edition },
 	})
 	if cfg.Codec != nil {
 		c.recordCodec = root.Codec(scheduler.WithCodec(cfg.Codec))

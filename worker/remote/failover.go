@@ -24,6 +24,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dial"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/stall"
 )
 
@@ -56,6 +57,10 @@ type Config struct {
 	// Token is sent with every call, for nodes that use [RequireToken]. It is
 	// encrypted only if Dial configures TLS. Default: none.
 	Token string
+	// Edition applies the rules of [scheduler.WithEdition] to a client's calls. The node's
+	// edition does not apply to them. For a worker, it is the same as that option, which
+	// overrides it. Default: 0, for none.
+	Edition int
 }
 
 // Limits on [Config].Patience, the time for which a disconnected worker keeps its leases.
@@ -99,6 +104,9 @@ const serviceConfig = `{"loadBalancingConfig": [{"pick_first": {"shuffleAddressL
 func newFailoverConn(cfg Config) (*failoverConn, error) {
 	if len(cfg.Addresses) == 0 {
 		return nil, fmt.Errorf("at least one entry in Addresses is required: %w", scheduler.ErrInvalid)
+	}
+	if _, err := edition.ParseField(cfg.Edition); err != nil {
+		return nil, fmt.Errorf("Config.Edition: %w: %w", err, scheduler.ErrInvalid)
 	}
 	n := &failoverConn{addresses: slices.Clone(cfg.Addresses), links: make(map[*nodeLink]struct{}), failures: make(map[int]string)}
 	n.options = append(n.options, grpc.WithTransportCredentials(insecure.NewCredentials()),

@@ -55,6 +55,9 @@ func WithHub(cfg Config, opts ...scheduler.Option) scheduler.Option {
 	if cfg.Dir != "" {
 		err = errors.Join(err, fmt.Errorf("Config.Dir does not apply; a site uses WithDataDir: %w", scheduler.ErrInvalid))
 	}
+	if cfg.Edition != 0 {
+		err = errors.Join(err, fmt.Errorf("Config.Edition does not apply; a site uses WithEdition: %w", scheduler.ErrInvalid))
+	}
 	if cfg.Codec != nil {
 		err = errors.Join(err, fmt.Errorf("Config.Codec does not apply; a site uses WithCodec: %w", scheduler.ErrInvalid))
 	}

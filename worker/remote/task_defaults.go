@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -89,7 +90,7 @@ func (s declarationsServer) SetDefaults(ctx context.Context, q *pb.SetDefaultsRe
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	set, err := s.readDefaults(q.Defaults, q.DefaultRecords, ses.Tasks)
+	set, err := s.readDefaults(q.Defaults, q.DefaultRecords, q.Edition, ses.Tasks)
 	if err == nil && update != nil {
 		set = cmp.Or(set, new(store.SetDefaults))
 		set.Update, set.Started = update, true
@@ -132,13 +133,17 @@ func (s *service) storeDefaults(ctx context.Context, ses *store.Session, set *st
 }
 
 // readDefaults decodes and validates the defaults that a worker sends in either form. They
-// must belong to the tasks that it handles. It returns nil if there are none.
-func (s *service) readDefaults(asJSON map[string]string, records []byte, handled []string) (*store.SetDefaults, error) {
+// must belong to the tasks that it handles. year is the edition of a worker without records,
+// which may be newer than this node's release. It returns nil if there is nothing to store.
+func (s *service) readDefaults(asJSON map[string]string, records []byte, year uint32, handled []string) (*store.SetDefaults, error) {
 	sent, err := decodeDefaults(records)
 	if err != nil {
 		return nil, err
 	}
-	set := &store.SetDefaults{Tasks: sent.Tasks, Edition: sent.Edition, CountsCanceled: sent.CountsCanceled}
+	if year > math.MaxUint16 {
+		return nil, fmt.Errorf("edition must be a year, got %d: %w", year, scheduler.ErrInvalid)
+	}
+	set := &store.SetDefaults{Tasks: sent.Tasks, Edition: cmp.Or(sent.Edition, uint16(year)), CountsCanceled: sent.CountsCanceled}
 	size := 0 // of the options so far, which can be far larger than their JSON
 	for _, task := range slices.Sorted(maps.Keys(asJSON)) {
 		opts, err := parseRunOptions(asJSON[task], runspec.OnTask)

@@ -21,6 +21,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/postmortem"
 	"github.com/escapement-go/scheduler/internal/runlog"
@@ -68,6 +69,9 @@ type workerProcess struct {
 }
 
 func newWorkerProcess(cfg Config, opts []scheduler.Option) (*workerProcess, error) {
+	if e, _ := edition.ParseField(cfg.Edition); e != edition.None { // newFailoverConn reports an error
+		opts = append([]scheduler.Option{scheduler.WithEdition(cfg.Edition)}, opts...)
+	}
 	set, declared, err := root.Worker(opts)
 	var declarations *pb.DeclareRequest
 	if err == nil {

@@ -78,7 +78,7 @@ func (s *service) readOpen(ctx context.Context, q *pb.OpenRequest) (store.OpenSe
 	if err := s.checkNameCounts(ctx, q.Tasks, q.Queues); err != nil {
 		return store.OpenSession{}, err
 	}
-	defaults, err := s.readDefaults(q.Defaults, q.DefaultRecords, q.Tasks)
+	defaults, err := s.readDefaults(q.Defaults, q.DefaultRecords, q.Edition, q.Tasks)
 	if err != nil {
 		return store.OpenSession{}, err
 	}

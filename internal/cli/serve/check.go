@@ -54,12 +54,13 @@ func (a *app) check(ctx context.Context, svc *Service, cfg *service.Config, env 
 		path := env.Get("COMMANDS")
 		commands, err := reload.Load(ctx, reload.Config{
 			Path: path, Read: func() ([]byte, error) { return cmdline.ReadText(path, a.Stdin) },
-			Getenv: a.Getenv, Logger: slog.New(slog.DiscardHandler), Supplemental: !svc.isServe(),
+			Getenv: a.Getenv, Logger: slog.New(slog.DiscardHandler), Supplemental: !svc.isServe(), Edition: svc.edition(cfg),
 		})
 		if err != nil {
 			return exit.WithCode(err, exit.Usage)
 		}
 
+		cfg.Edition = svc.editionWithFile(cfg.Edition, commands.File())
 		opts := append(cfg.CheckOptions(cmp.Or(svc.Name, "escapement")), scheduler.WithLogger(log), commands.Option())
 		if flags.workflows {
 			opts = append(opts, scheduler.WithWorkflowCheck())

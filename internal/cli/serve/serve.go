@@ -145,7 +145,12 @@ func (a *app) run(ctx context.Context, svc *Service, cfg *service.Config, env *s
 	if err != nil {
 		return err
 	}
+	configured := cfg.Edition
+	cfg.Edition = svc.editionWithFile(configured, commands.File())
 	commands.OnChange(func(file *commandfile.File) {
+		if svc.editionWithFile(configured, file) != cfg.Edition {
+			log.Warn("the edition in the commands file has changed; restart the process to apply it")
+		}
 		if cfg.Worker && len(file.Queues)+len(file.Tenants) > 0 {
 			log.Warn("a worker ignores the queues and tenants of its commands file; they apply only if a node's file has them")
 		}
@@ -209,6 +214,7 @@ func (a *app) loadCommands(ctx context.Context, svc *Service, cfg *service.Confi
 	source := reload.Config{
 		Path: path, Fallback: env.Get("COMMANDS_FALLBACK"), StateFile: cfg.StatePath("commands.incomplete"),
 		Read: read, Slots: cfg.Slots, Getenv: a.Getenv, Logger: log, Supplemental: !svc.isServe(), Requests: requests,
+		Edition: svc.edition(cfg),
 	}
 
 	var commands *reload.Commands

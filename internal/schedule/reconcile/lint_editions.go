@@ -27,7 +27,8 @@ func (r *Reconciler) lintEditions() (found []forecast.LintFinding) {
 	byApp := make(map[string][]store.Session)
 	for _, ses := range slices.Collect(node.Walk(r.node, (*store.State).Sessions)) {
 		live := !ses.Ended && !ses.Lost && !ses.Stops
-		if live && time.Duration(now-ses.Opened) > editionRollout && r.canNameEdition(&ses) {
+		isSite := ses.Site != nil // a cluster of its own, which lints itself
+		if live && !isSite && time.Duration(now-ses.Opened) > editionRollout {
 			byApp[ses.App] = append(byApp[ses.App], ses)
 		}
 	}
@@ -44,19 +45,4 @@ func (r *Reconciler) lintEditions() (found []forecast.LintFinding) {
 		}
 	}
 	return found
-}
-
-// canNameEdition reports whether ses belongs to a node or a Go worker. A site is a cluster
-// of its own, which lints itself.
-func (r *Reconciler) canNameEdition(ses *store.Session) (can bool) {
-	if !ses.Worker || ses.Site != nil {
-		return ses.Site == nil
-	}
-	r.node.Replica.View(func(st *store.State) {
-		can = slices.ContainsFunc(ses.Tasks, func(task string) bool {
-			d := st.SessionDefaults(ses, task)
-			return d != nil && d.Handler != nil
-		})
-	})
-	return can
 }

@@ -50,18 +50,22 @@ var Echo = scheduler.NewTask[string, string]("echo")
 
 func Echoes(_ context.Context, in string) (string, error) { return in, nil }
 
+// Untimed satisfies the edition's rule that a handler's task has a timeout.
+var Untimed = scheduler.Timeout(scheduler.NoTimeout)
+
 // TinyRunCache makes a node evict each pending run from memory once it is on disk.
 var TinyRunCache = scheduler.WithRunCache(255)
 
 // Quiet discards the scheduler's log output.
 var Quiet = scheduler.WithLogger(slog.New(slog.DiscardHandler))
 
-// NewScheduler creates an unstarted scheduler inside a synctest bubble.
+// NewScheduler creates an unstarted scheduler inside a synctest bubble. It is in memory, unless
+// opts have a data directory.
 func NewScheduler(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
 	t.Helper()
 	// This cleanup runs last and lets background goroutines exit.
 	t.Cleanup(func() { time.Sleep(time.Hour) })
-	s, err := scheduler.New(append([]scheduler.Option{Quiet}, opts...)...)
+	s, err := scheduler.New(append([]scheduler.Option{Quiet, scheduler.WithoutDataDir()}, opts...)...)
 	if err != nil {
 		t.Fatalf("New: %v", err)
 	}

@@ -9,7 +9,7 @@ import (
 // StartRealTime is like [Start], for tests outside a synctest bubble.
 func StartRealTime(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
 	t.Helper()
-	s, err := scheduler.New(append([]scheduler.Option{Quiet}, opts...)...)
+	s, err := scheduler.New(append([]scheduler.Option{Quiet, scheduler.WithoutDataDir()}, opts...)...)
 	if err != nil {
 		t.Fatalf("New: %v", err)
 	}

@@ -19,7 +19,7 @@ const (
 	countNotOvertaken = "backlogs that delayed an urgent run"
 )
 
-var mailTask = scheduler.NewTask[int, int]("mail", scheduler.ForTenant(mailTenant), offSite)
+var mailTask = scheduler.NewTask[int, int]("mail", untimed, scheduler.ForTenant(mailTenant), offSite)
 
 func sendMail(ctx context.Context, _ int) (int, error) {
 	return 1, harness.Sleep(ctx, 400*time.Millisecond)

@@ -24,13 +24,13 @@ const (
 var (
 	inFaultyQueue = scheduler.InQueue(faultyQueue)
 
-	fatalJob    = scheduler.NewJob[int]("fatal", quickRetry, inFaultyQueue)
+	fatalJob    = scheduler.NewJob[int]("fatal", untimed, quickRetry, inFaultyQueue)
 	hungJob     = scheduler.NewJob[int]("hung", quickRetry, inFaultyQueue, scheduler.TotalTimeout(20*time.Second))
-	neighborJob = scheduler.NewJob[int]("neighbor", quickRetry, inFaultyQueue)
+	neighborJob = scheduler.NewJob[int]("neighbor", untimed, quickRetry, inFaultyQueue)
 
 	// The faulty worker fails this job. A retry goes elsewhere only if another worker has room,
 	// so the retries must outlast a backlog.
-	routedJob = scheduler.NewJob[int]("routed", inFaultyQueue, scheduler.Retry(scheduler.Backoff{Initial: 2 * time.Second, Jitter: 0.1, Attempts: 4}))
+	routedJob = scheduler.NewJob[int]("routed", untimed, inFaultyQueue, scheduler.Retry(scheduler.Backoff{Initial: 2 * time.Second, Jitter: 0.1, Attempts: 4}))
 )
 
 // badJobHandlers returns the handlers that a process has for the bad jobs.

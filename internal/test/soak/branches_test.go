@@ -16,8 +16,8 @@ import (
 const payrollQueue = "payroll"
 
 var (
-	payrollTask  = scheduler.NewTask[[]int, []int]("payroll", scheduler.InQueue(payrollQueue), offSite, scheduler.Retry(scheduler.Backoff{Initial: 50 * time.Millisecond, Max: time.Second, Attempts: 25}))
-	transferTask = scheduler.NewTask[int, int]("transfer", scheduler.InQueue(payrollQueue), offSite)
+	payrollTask  = scheduler.NewTask[[]int, []int]("payroll", untimed, scheduler.InQueue(payrollQueue), offSite, scheduler.Retry(scheduler.Backoff{Initial: 50 * time.Millisecond, Max: time.Second, Attempts: 25}))
+	transferTask = scheduler.NewTask[int, int]("transfer", untimed, scheduler.InQueue(payrollQueue), offSite)
 )
 
 func runTransfer(_ context.Context, employee int) (int, error) { return employee, nil }

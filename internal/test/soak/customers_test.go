@@ -20,7 +20,7 @@ const (
 	countDigests = "runs of customers' schedules"
 )
 
-var digestJob = scheduler.NewJob[int]("digest", quickRetry, scheduler.InQueue(digestQueue))
+var digestJob = scheduler.NewJob[int]("digest", untimed, quickRetry, scheduler.InQueue(digestQueue))
 
 // customerCount returns how many customers a soak has: a multiple of customersPerCall.
 func customerCount(duration time.Duration) int {

@@ -166,3 +166,6 @@ func drawWorker(rnd *rand.Rand, id string) []scheduler.Option {
 	}
 	return opts
 }
+
+// untimed lets a process that draws the edition handle a task.
+var untimed = scheduler.Timeout(scheduler.NoTimeout)

@@ -28,9 +28,9 @@ func drawPlan(rnd *rand.Rand) plan {
 var (
 	quickRetry = scheduler.Retry(scheduler.Backoff{Initial: 50 * time.Millisecond, Max: time.Second, Attempts: 4})
 
-	job      = scheduler.NewTask[plan, int]("job", quickRetry)
-	batched  = scheduler.NewTask[plan, int]("batched", quickRetry)
-	workflow = scheduler.NewTask[plan, int]("workflow", quickRetry)
+	job      = scheduler.NewTask[plan, int]("job", untimed, quickRetry)
+	batched  = scheduler.NewTask[plan, int]("batched", untimed, quickRetry)
+	workflow = scheduler.NewTask[plan, int]("workflow", untimed, quickRetry)
 	nudge    = scheduler.NewSignal[int]("nudge")
 
 	errPlanned = errors.New("planned failure")

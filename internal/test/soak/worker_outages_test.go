@@ -22,7 +22,7 @@ const (
 	countPayments = "at-most-once payments that succeeded"
 )
 
-var paymentJob = scheduler.NewJob[int]("payment", scheduler.AtMostOnce(), scheduler.InQueue(paymentQueue))
+var paymentJob = scheduler.NewJob[int]("payment", untimed, scheduler.AtMostOnce(), scheduler.InQueue(paymentQueue))
 
 func pay(ctx context.Context, _ int) error { return harness.Sleep(ctx, 3*time.Second) }
 

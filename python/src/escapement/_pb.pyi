@@ -128,8 +128,9 @@ class OpenRequest(_Message):
     packs: _b.bool
     defaults: _abc.Mapping[_b.str, _b.str]
     default_records: _b.bytes
+    edition: _b.int
     previous_exit: ProcessExit
-    def __init__(self, *, name: _b.str = ..., tasks: _abc.Iterable[_b.str] = ..., slots: _b.int = ..., process: _b.int = ..., last: _b.int = ..., patience: _b.int = ..., app: _b.str = ..., generation: _b.int = ..., queues: _abc.Iterable[_b.str] = ..., level: _b.int = ..., labels: _abc.Mapping[_b.str, _b.str] = ..., resources: _abc.Mapping[_b.str, _b.int] = ..., packs: _b.bool = ..., defaults: _abc.Mapping[_b.str, _b.str] = ..., default_records: _b.bytes = ..., previous_exit: ProcessExit = ...) -> None: ...
+    def __init__(self, *, name: _b.str = ..., tasks: _abc.Iterable[_b.str] = ..., slots: _b.int = ..., process: _b.int = ..., last: _b.int = ..., patience: _b.int = ..., app: _b.str = ..., generation: _b.int = ..., queues: _abc.Iterable[_b.str] = ..., level: _b.int = ..., labels: _abc.Mapping[_b.str, _b.str] = ..., resources: _abc.Mapping[_b.str, _b.int] = ..., packs: _b.bool = ..., defaults: _abc.Mapping[_b.str, _b.str] = ..., default_records: _b.bytes = ..., edition: _b.int = ..., previous_exit: ProcessExit = ...) -> None: ...
 
 class ProcessExit(_Message):
     cluster: _b.str
@@ -155,7 +156,8 @@ class SetDefaultsRequest(_Message):
     session: _b.int
     defaults: _abc.Mapping[_b.str, _b.str]
     default_records: _b.bytes
-    def __init__(self, *, session: _b.int = ..., defaults: _abc.Mapping[_b.str, _b.str] = ..., default_records: _b.bytes = ...) -> None: ...
+    edition: _b.int
+    def __init__(self, *, session: _b.int = ..., defaults: _abc.Mapping[_b.str, _b.str] = ..., default_records: _b.bytes = ..., edition: _b.int = ...) -> None: ...
 
 class SetDefaultsResponse(_Message):
     def __init__(self) -> None: ...

@@ -1334,9 +1334,12 @@ type OpenRequest struct {
 	// If workers disagree, app, generation and last decide; see docs/workers.md.
 	Defaults       map[string]string `protobuf:"bytes,30,rep,name=defaults,proto3" json:"defaults,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	DefaultRecords []byte            `protobuf:"bytes,31,opt,name=default_records,json=defaultRecords,proto3" json:"default_records,omitempty"` // replaces defaults with an encoded command; Go workers only
-	PreviousExit   *ProcessExit      `protobuf:"bytes,40,opt,name=previous_exit,json=previousExit,proto3" json:"previous_exit,omitempty"`       // optional; ignored if it is invalid or the cluster cannot store it
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The year of the worker's edition, or 0. It is only listed and linted: the worker itself
+	// refuses a task without a timeout. See docs/editions.md.
+	Edition       uint32       `protobuf:"varint,32,opt,name=edition,proto3" json:"edition,omitempty"`
+	PreviousExit  *ProcessExit `protobuf:"bytes,40,opt,name=previous_exit,json=previousExit,proto3" json:"previous_exit,omitempty"` // optional; ignored if it is invalid or the cluster cannot store it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OpenRequest) Reset() {
@@ -1472,6 +1475,13 @@ func (x *OpenRequest) GetDefaultRecords() []byte {
 		return x.DefaultRecords
 	}
 	return nil
+}
+
+func (x *OpenRequest) GetEdition() uint32 {
+	if x != nil {
+		return x.Edition
+	}
+	return 0
 }
 
 func (x *OpenRequest) GetPreviousExit() *ProcessExit {
@@ -1675,6 +1685,7 @@ type SetDefaultsRequest struct {
 	Session        uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	Defaults       map[string]string      `protobuf:"bytes,2,rep,name=defaults,proto3" json:"defaults,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // as in OpenRequest
 	DefaultRecords []byte                 `protobuf:"bytes,3,opt,name=default_records,json=defaultRecords,proto3" json:"default_records,omitempty"`
+	Edition        uint32                 `protobuf:"varint,4,opt,name=edition,proto3" json:"edition,omitempty"` // as in OpenRequest
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1728,6 +1739,13 @@ func (x *SetDefaultsRequest) GetDefaultRecords() []byte {
 		return x.DefaultRecords
 	}
 	return nil
+}
+
+func (x *SetDefaultsRequest) GetEdition() uint32 {
+	if x != nil {
+		return x.Edition
+	}
+	return 0
 }
 
 type SetDefaultsResponse struct {
@@ -6747,7 +6765,7 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x10OpenSiteResponse\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x18\n" +
-	"\arefusal\x18\x03 \x01(\tR\arefusal\"\xfc\x05\n" +
+	"\arefusal\x18\x03 \x01(\tR\arefusal\"\x96\x06\n" +
 	"\vOpenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05tasks\x18\x02 \x03(\tR\x05tasks\x12\x14\n" +
@@ -6766,7 +6784,8 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\tresources\x18\f \x03(\v2).escapement.v1.OpenRequest.ResourcesEntryR\tresources\x12\x14\n" +
 	"\x05packs\x18\r \x01(\bR\x05packs\x12D\n" +
 	"\bdefaults\x18\x1e \x03(\v2(.escapement.v1.OpenRequest.DefaultsEntryR\bdefaults\x12'\n" +
-	"\x0fdefault_records\x18\x1f \x01(\fR\x0edefaultRecords\x12?\n" +
+	"\x0fdefault_records\x18\x1f \x01(\fR\x0edefaultRecords\x12\x18\n" +
+	"\aedition\x18  \x01(\rR\aedition\x12?\n" +
 	"\rprevious_exit\x18( \x01(\v2\x1a.escapement.v1.ProcessExitR\fpreviousExit\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -6794,11 +6813,12 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\vmax_payload\x18\x02 \x01(\rR\n" +
 	"maxPayload\x12\x18\n" +
 	"\acluster\x18\x03 \x01(\tR\acluster\x12'\n" +
-	"\x0fdefaults_stored\x18\x1e \x01(\bR\x0edefaultsStored\"\xe1\x01\n" +
+	"\x0fdefaults_stored\x18\x1e \x01(\bR\x0edefaultsStored\"\xfb\x01\n" +
 	"\x12SetDefaultsRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12K\n" +
 	"\bdefaults\x18\x02 \x03(\v2/.escapement.v1.SetDefaultsRequest.DefaultsEntryR\bdefaults\x12'\n" +
-	"\x0fdefault_records\x18\x03 \x01(\fR\x0edefaultRecords\x1a;\n" +
+	"\x0fdefault_records\x18\x03 \x01(\fR\x0edefaultRecords\x12\x18\n" +
+	"\aedition\x18\x04 \x01(\rR\aedition\x1a;\n" +
 	"\rDefaultsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x15\n" +

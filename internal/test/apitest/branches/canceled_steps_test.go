@@ -20,9 +20,9 @@ var (
 	edition2027 = scheduler.WithEdition(2027)
 
 	// carrier has its effect after two minutes, and is retried every ten.
-	carrier = scheduler.NewTask[string, string]("carrier", apitest.ExactBackoff(10*time.Minute, 1000))
+	carrier = scheduler.NewTask[string, string]("carrier", apitest.Untimed, apitest.ExactBackoff(10*time.Minute, 1000))
 	// agent is a child workflow that calls carrier.
-	agent = scheduler.NewTask[string, string]("agent")
+	agent = scheduler.NewTask[string, string]("agent", apitest.Untimed)
 )
 
 // A depot is a service that can be down.
@@ -194,7 +194,7 @@ func TestCanceledBranch_StepThatCleanupNeedsGetsNoNewAttempt(t *testing.T) {
 }
 
 func TestCanceledBranch_DoesNotFailGraph(t *testing.T) {
-	graph, d := scheduler.NewTask[int, string]("graph"), new(depot)
+	graph, d := scheduler.NewTask[int, string]("graph", apitest.Untimed), new(depot)
 	run(t, nil, func(f *fixture) {
 		d.f, f.id = f, apitest.Enqueue(f.t, f.Scheduler.Scheduler, graph, 0).ID()
 		f.Advance(time.Hour)
@@ -393,7 +393,7 @@ func TestRetry_ResumesStepAfterCrashThatFollowedItsCancellation(t *testing.T) {
 
 // The child starts over, because its dependency was cleaned up. It keeps the winner of its race.
 func TestRetry_RestartedChildDoesNotStartStepOfBranchThatTimedOut(t *testing.T) {
-	child := scheduler.NewTask[int, string]("child")
+	child := scheduler.NewTask[int, string]("child", apitest.Untimed)
 	runWithDepot(t, func(ctx context.Context, _ *fixture) (string, error) {
 		locked := effect.Step(ctx, "lock", "lock")
 		effect.Step(ctx, "unlock", "unlock", scheduler.Finally(), scheduler.Needs(locked))

@@ -17,8 +17,8 @@ import (
 )
 
 var (
-	subject = scheduler.NewTask[int, string]("subject")
-	effect  = scheduler.NewTask[string, string]("effect")
+	subject = scheduler.NewTask[int, string]("subject", apitest.Untimed)
+	effect  = scheduler.NewTask[string, string]("effect", apitest.Untimed)
 	message = scheduler.NewSignal[string]("message")
 
 	errRefused = errors.New("refused")

@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-var editionEcho = scheduler.WithHandler(scheduler.NewTask[string, string]("edition.echo"), apitest.Echoes)
+var editionEcho = scheduler.WithHandler(scheduler.NewTask[string, string]("edition.echo", apitest.Untimed), apitest.Echoes)
 
 // workerEditions returns the year of each worker, by name, or "remote" for a remote one.
 func workerEditions(t *testing.T, s *scheduler.Scheduler) map[string]int {

@@ -114,6 +114,7 @@ var guarantees = map[string]guarantee{
 	"WithStrictInputs":     unchecked("no input has unknown fields, so all other checkers apply"),
 	"WithCrashReports":     unchecked(noEffect),
 	"WithoutOvertaking":    unchecked("all other checkers apply to both orders, which package dispatch compares"),
+	"WithoutDataDir":       unchecked("it selects the default"),
 	"WithEdition":          unchecked("all other checkers apply to any mixture of processes with and without it"),
 	"WithRouter":           unchecked(onlyPlaces),
 	"WithRunCache":         unchecked(noEffect), "WithMaxPayload": unchecked(noEffect), "WithDiskReserve": unchecked(noEffect),

@@ -15,7 +15,7 @@ func (p *plan) drawEditions(seed uint64) {
 	if kind == 0 {
 		return
 	}
-	p.drawn["WithEdition"] = true
+	p.drawn["WithEdition"], p.drawn["WithoutDataDir"] = true, true
 	for _, h := range p.hosts {
 		h.editions = ^uint64(0)
 		if kind == 2 {
@@ -29,5 +29,5 @@ func (h *host) editionOptions(generation uint64) []scheduler.Option {
 	if h.editions>>(generation%64)&1 == 0 {
 		return nil
 	}
-	return []scheduler.Option{scheduler.WithEdition(2027)}
+	return []scheduler.Option{scheduler.WithEdition(2027), scheduler.WithoutDataDir()} // a later WithDataDir overrides it
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 // An input identifies a call.
@@ -66,6 +67,9 @@ func (w *world) handlers(p *process) []scheduler.Option {
 	var defaults []scheduler.RunOption
 	if w.taskDefaults {
 		defaults = append(defaults, scheduler.RetainFailed(defaultRetention))
+	}
+	if p.edition {
+		defaults = append(defaults, apitest.Untimed)
 	}
 	workTask, flowTask, batchTask := scheduler.NewTask[input, result](workTask.Name(), defaults...),
 		scheduler.NewTask[input, result](flowTask.Name(), defaults...), scheduler.NewTask[input, result](batchTask.Name(), defaults...)

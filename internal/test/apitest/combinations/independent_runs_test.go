@@ -7,11 +7,12 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 // An errand is an independent run that a workflow starts. It returns its own ID at once, and
 // is not part of the model, since no option of the plan applies to it.
-var errand = scheduler.NewTask[string, scheduler.RunID]("errand", scheduler.InQueue("errands"))
+var errand = scheduler.NewTask[string, scheduler.RunID]("errand", apitest.Untimed, scheduler.InQueue("errands"))
 
 // drawErrands lets some workflows start an errand. It has its own generator, so the rest of a
 // seed's plan does not depend on it.

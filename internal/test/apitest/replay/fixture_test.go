@@ -24,9 +24,9 @@ import (
 func TestMain(m *testing.M) { testmain.Run(m) }
 
 var (
-	parent = scheduler.NewTask[string, string]("parent")
-	child  = scheduler.NewTask[string, string]("child")
-	effect = scheduler.NewTask[string, string]("effect") // calls fixture.do
+	parent = scheduler.NewTask[string, string]("parent", apitest.Untimed)
+	child  = scheduler.NewTask[string, string]("child", apitest.Untimed)
+	effect = scheduler.NewTask[string, string]("effect", apitest.Untimed) // calls fixture.do
 	reply  = scheduler.NewSignal[string]("reply")
 
 	errBroken = errors.New("broken")

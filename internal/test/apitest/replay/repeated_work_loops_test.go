@@ -26,8 +26,8 @@ type payout struct {
 }
 
 var (
-	transfer = scheduler.NewTask[payout, int]("transfer")
-	payAll   = scheduler.NewJob[int]("payAll")
+	transfer = scheduler.NewTask[payout, int]("transfer", apitest.Untimed)
+	payAll   = scheduler.NewJob[int]("payAll", apitest.Untimed)
 )
 
 // A payoutLedger counts transfers by their idempotency keys.

@@ -29,9 +29,9 @@ func everySecond(attempts uint32) scheduler.RunOption {
 const pastDefaultLimit = 40 * time.Second
 
 var (
-	bookEntry  = scheduler.NewJob[string]("book")
-	sendParcel = scheduler.NewJob[string]("send parcel", everySecond(0))
-	fulfill    = scheduler.NewJob[string]("fulfill", everySecond(0))
+	bookEntry  = scheduler.NewJob[string]("book", apitest.Untimed)
+	sendParcel = scheduler.NewJob[string]("send parcel", apitest.Untimed, everySecond(0))
+	fulfill    = scheduler.NewJob[string]("fulfill", apitest.Untimed, everySecond(0))
 )
 
 // A depot is an application whose releases share a data directory. Its carrier is down until
@@ -138,7 +138,7 @@ func awaitsStep(task scheduler.Task[string, scheduler.None], opts ...scheduler.S
 	}
 }
 
-var arrangeDelivery = scheduler.NewJob[string]("arrange delivery", everySecond(0))
+var arrangeDelivery = scheduler.NewJob[string]("arrange delivery", apitest.Untimed, everySecond(0))
 
 // childWorkflow handles arrangeDelivery with a workflow that waits for a step of sendParcel.
 var childWorkflow = scheduler.WithFunc(arrangeDelivery, func(ctx context.Context, _ string) error { return awaitsStep(sendParcel)(ctx) })

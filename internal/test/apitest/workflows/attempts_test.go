@@ -49,7 +49,7 @@ func TestLongAttempts_OutlastDefaultLimitOnlyWithEdition(t *testing.T) {
 }
 
 func TestLongAttempts_ChosenLimitWins(t *testing.T) {
-	limited := scheduler.NewJob[string]("limited", everySecond(25))
+	limited := scheduler.NewJob[string]("limited", apitest.Untimed, everySecond(25))
 	byName := scheduler.NewJob[string](limited.Name())
 	asText := apitest.Root.RunOption(map[string]any{"attempts": uint32(25)}).(scheduler.RunOption) // as over HTTP, or from Python
 	failsInHandler := func(d *depot) scheduler.Option {
@@ -329,7 +329,7 @@ func TestLongAttempts_FailureBeforeFirstStoredStep(t *testing.T) {
 }
 
 func TestLongAttempts_UnstorableResultWaitsForFix(t *testing.T) {
-	report := scheduler.NewTask[string, any]("report", everySecond(0))
+	report := scheduler.NewTask[string, any]("report", apitest.Untimed, everySecond(0))
 	for name, result := range map[string]any{"oversized": strings.Repeat("x", 5000), "not encodable": math.NaN()} {
 		handlers := func(d *depot) []scheduler.Option {
 			return []scheduler.Option{scheduler.WithMaxPayload(4096), scheduler.WithHandler(report, func(ctx context.Context, in string) (any, error) {
@@ -358,7 +358,7 @@ func TestLongAttempts_UnstorableResultWaitsForFix(t *testing.T) {
 
 // The refund needs the outcome of a child workflow, which is therefore not canceled.
 func TestLongAttempts_CancelEndsNestedRetries(t *testing.T) {
-	undecodable := scheduler.NewJob[int]("weigh", everySecond(0))
+	undecodable := scheduler.NewJob[int]("weigh", apitest.Untimed, everySecond(0))
 	for name, task := range map[string]scheduler.Task[string, scheduler.None]{
 		"error": sendParcel, "undecodable input": scheduler.NewJob[string](undecodable.Name()),
 	} {
@@ -423,7 +423,7 @@ func TestLongAttempts_ChangingEdition(t *testing.T) {
 }
 
 func TestLongAttempts_FollowProcessOfWorkflow(t *testing.T) {
-	remoteSend := scheduler.NewJob[string]("remote send", everySecond(0))
+	remoteSend := scheduler.NewJob[string]("remote send", apitest.Untimed, everySecond(0))
 	t.Run("worker with edition", func(t *testing.T) {
 		runDepot(t, func(t *testing.T, d *depot) {
 			d.deploy()

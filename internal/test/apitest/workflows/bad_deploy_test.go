@@ -27,18 +27,18 @@ type shopRelease struct {
 }
 
 var (
-	shopOrder    = scheduler.NewJob[int]("order")
-	shopShipment = scheduler.NewJob[string]("ship")
+	shopOrder    = scheduler.NewJob[int]("order", apitest.Untimed)
+	shopShipment = scheduler.NewJob[string]("ship", apitest.Untimed)
 	orderPacked  = scheduler.NewSignal[bool]("packed")
 )
 
 func (r shopRelease) handlers(d *depot) []scheduler.Option {
 	order := scheduler.WithFunc(shopOrder, r.order)
 	if r.inputType {
-		order = scheduler.WithFunc(scheduler.NewJob[[]string](shopOrder.Name()), func(context.Context, []string) error { return nil })
+		order = scheduler.WithFunc(scheduler.NewJob[[]string](shopOrder.Name(), apitest.Untimed), func(context.Context, []string) error { return nil })
 	}
 	return []scheduler.Option{
-		order, scheduler.WithFunc(scheduler.NewJob[string]("other gateway"), d.book),
+		order, scheduler.WithFunc(scheduler.NewJob[string]("other gateway", apitest.Untimed), d.book),
 		scheduler.WithFunc(shopShipment, func(ctx context.Context, entry string) error {
 			if r.shipPanics {
 				panic(errCarrier)

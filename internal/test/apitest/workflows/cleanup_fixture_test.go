@@ -71,6 +71,7 @@ func (sc scenario) runRemote(t *testing.T, test func(*fixture)) {
 
 func (sc scenario) handlers(f *fixture) []scheduler.Option {
 	handle := func(task scheduler.Task[string, string], w workflow) scheduler.Option {
+		task = scheduler.NewTask[string, string](task.Name(), apitest.Untimed) // for scenarios with the edition
 		return scheduler.WithHandler(task, func(ctx context.Context, in string) (string, error) { return in, w(ctx, f, in) })
 	}
 	return []scheduler.Option{
