@@ -137,7 +137,9 @@ class Session:
             raise Closed
 
     def _store_defaults(self, session: int) -> None:
-        request = pb.SetDefaultsRequest(session=session, defaults=self._request.defaults)
+        request = pb.SetDefaultsRequest(
+            session=session, defaults=self._request.defaults, edition=self._request.edition
+        )
         with contextlib.suppress(Closed):
             while not self._closed.wait(_DEFAULTS_INTERVAL) and self.id == session:
                 with contextlib.suppress(Error):

@@ -20,6 +20,7 @@ import grpc
 from . import (
     _annotations,
     _child,
+    _edition,
     _fork,
     _fork_watch,
     _log_capture,
@@ -90,6 +91,8 @@ class Worker:
         generation: The application's release. The highest one's task defaults apply.
         prune: Delete the schedules and queue settings of app that this worker does not declare.
         tracer_provider: An OpenTelemetry provider that records a span for each attempt.
+        edition: The year of an edition; the only one is 2027. Each task then needs timeout,
+            heartbeat_timeout or total_timeout. timeout=None counts, and sets no limit.
     """
 
     def __init__(
@@ -113,7 +116,9 @@ class Worker:
         generation: int = 0,
         prune: bool = False,
         tracer_provider: TracerProvider | None = None,
+        edition: int | None = None,
     ) -> None:
+        self._edition = _edition.check_year(edition)
         self._connection = Connection(addresses, token, tls)
         self._codec = codec
         self._spool = Spool(directory)
@@ -170,6 +175,7 @@ class Worker:
         if not isinstance(name, str):
             raise TypeError('task requires a name, as in @worker.task("image.resize")')
         encoded = _options.encode(defaults, TaskOptions)
+        _edition.check_timeouts(self._edition, name, defaults)
         isolated = (
             _check_isolation(self._isolation if isolation is None else isolation) == "process"
         )
@@ -360,6 +366,7 @@ class Worker:
             patience=round(self._patience * 1e9) if self._sets_patience else 0,
             app=self._app,
             generation=self._generation,
+            edition=self._edition,
         )
 
     def _drain(self, session: Session, pool: Pool, logs: LogSender, supervisor: Supervisor) -> None:
