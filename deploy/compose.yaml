@@ -11,6 +11,7 @@ x-service: &service
   stop_grace_period: 30s # DRAIN_TIMEOUT plus 25 s
 
 x-node-environment: &node-environment
+  ESCAPEMENT_EDITION: "2027"
   CLUSTER_ADDR: ":7400"
   CLUSTER_PEERS: a=a:7400,b=b:7400,c=c:7400
   CLUSTER_SECRET: ${CLUSTER_SECRET:?set it in .env}
@@ -42,6 +43,7 @@ services:
   worker:
     <<: *service
     environment:
+      ESCAPEMENT_EDITION: "2027"
       MODE: worker
       NODES: a:7443,b:7443,c:7443
       WORKER_TOKEN: ${WORKER_TOKEN:?set it in .env}

@@ -90,6 +90,7 @@ spec:
           envFrom:
             - secretRef: {name: escapement} # add BACKUP_URL and webhook URLs there
           env:
+            - {name: ESCAPEMENT_EDITION, value: "2027"}
             - name: NODE_ID
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}

@@ -24,6 +24,7 @@ spec:
           ports:
             - {name: http, containerPort: 8080}
           env:
+            - {name: ESCAPEMENT_EDITION, value: "2027"}
             - {name: MODE, value: worker}
             - {name: NODES, value: "escapement:7443"}
             - {name: GRPC_TLS_CA, value: /tls/ca.crt}

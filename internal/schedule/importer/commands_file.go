@@ -4,10 +4,13 @@ import (
 	"github.com/escapement-go/scheduler/internal/commandfile"
 )
 
+// importedEdition is the edition that the generated files name.
+const importedEdition = 2027
+
 // CommandsFile returns the jobs' programs and containers as a commands file for
 // "escapement serve". It declares the same tasks as [Importer.GoFile].
 func (im *Importer) CommandsFile() ([]byte, error) {
-	file := commandfile.File{Variables: make(map[commandfile.Text]commandfile.VariableSet)}
+	file := commandfile.File{Edition: importedEdition, Variables: make(map[commandfile.Text]commandfile.VariableSet)}
 	for _, job := range im.Jobs {
 		p := &job.program
 		c := commandfile.Command{
@@ -19,9 +22,7 @@ func (im *Importer) CommandsFile() ([]byte, error) {
 				Env: make(map[commandfile.Text]commandfile.Text), Grace: commandfile.Text(formatSeconds(p.graceSeconds)), Memory: commandfile.Count(p.memory), CPU: p.cpu,
 			},
 		}
-		if job.taskOptions {
-			c.SetDefault("timeout", "none")
-		}
+		c.SetDefault("timeout", "none") // as under cron; a CronJob's deadlines are in its schedule
 		if job.taskOptions || job.AtMostOnce {
 			c.SetDefault("attempts", "1")
 			c.SetDefault("at_most_once", "true")

@@ -203,6 +203,8 @@ func (im *Importer) Notes() (notes []ConversionIssue) {
 			notes = append(notes, ConversionIssue{"all", Note, text})
 		}
 	}
+	add(func(*ImportedJob) bool { return true },
+		fmt.Sprintf(`commands.conf names edition %d, which requires timeouts; each command has "timeout: none", so a job without a deadline can still run forever`, importedEdition))
 	add(func(j *ImportedJob) bool { return j.maxRunning > 0 },
 		fmt.Sprintf("at most %d runs of a job overlap, and further ones fail; change max_running in commands.conf", maxRunning))
 	add(func(j *ImportedJob) bool { return j.program.image == "" },

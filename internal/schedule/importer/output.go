@@ -58,11 +58,12 @@ func (im *Importer) GoFile(pkg string) ([]byte, error) {
 		if job.maxRunning > 0 {
 			fmt.Fprintf(&limits, "%q: make(chan struct{}, %d),\n", job.Task, job.maxRunning)
 		}
+		task := strconv.Quote(job.Task)
+		if job.taskOptions {
+			task += ", scheduler.AtMostOnce(), scheduler.Retry(scheduler.Backoff{Attempts: 1})"
+		}
+		task += ", scheduler.Timeout(scheduler.NoTimeout)"
 		if p.image == "" {
-			task := strconv.Quote(job.Task)
-			if job.taskOptions {
-				task += ", scheduler.AtMostOnce(), scheduler.Retry(scheduler.Backoff{Attempts: 1}), scheduler.Timeout(scheduler.NoTimeout)"
-			}
 			fmt.Fprintf(&options, "exec.WithCommand(exec.Command(%s), withLogin(%s)),\n", task, programLiteral(job, secrets))
 			helpers[withLoginSource], imports["cmp"], imports["os"], imports["os/user"] = true, true, true, true
 			continue
@@ -74,7 +75,7 @@ func (im *Importer) GoFile(pkg string) ([]byte, error) {
 			program = fmt.Sprintf("withOptionalSecrets(%s, %s)", program, mapLiteral("map[string]string", "%q", p.optionalSecrets))
 			helpers[optionalSecretsSource] = true
 		}
-		fmt.Fprintf(&options, "exec.WithContainer(exec.Command(%q), exec.Container{\n%s}, %s),\n", job.Task, container, program)
+		fmt.Fprintf(&options, "exec.WithContainer(exec.Command(%s), exec.Container{\n%s}, %s),\n", task, container, program)
 		imports["time"] = true
 		if len(p.secrets)+len(p.optionalSecrets) > 0 {
 			helpers[secretFromEnvSource], imports["context"], imports["fmt"], imports["os"] = true, true, true, true
@@ -89,7 +90,7 @@ func (im *Importer) GoFile(pkg string) ([]byte, error) {
 	}
 
 	paths := strings.Join(slices.Sorted(maps.Keys(imports)), "\"\n\"")
-	return format.Source(fmt.Appendf(nil, fileSource, pkg, paths, locals, &options, strings.Join(slices.Sorted(maps.Keys(helpers)), "")))
+	return format.Source(fmt.Appendf(nil, fileSource, pkg, paths, importedEdition, locals, &options, strings.Join(slices.Sorted(maps.Keys(helpers)), "")))
 }
 
 // secretConstants names a constant for each secret value, so that it is written once.
@@ -167,8 +168,14 @@ import (
 "github.com/escapement-go/scheduler/worker/exec"
 )
 
-// ImportedCommands declares the tasks of schedules.yaml. Pass the options to
-// scheduler.New, along with scheduler.WithScheduleFile("schedules.yaml").
+// ImportedOptions selects the edition, and declares the tasks of schedules.yaml. Pass the
+// options to scheduler.New, along with scheduler.WithDataDir and
+// scheduler.WithScheduleFile("schedules.yaml").
+func ImportedOptions() []scheduler.Option {
+return append(ImportedCommands(), scheduler.WithEdition(%d))
+}
+
+// ImportedCommands only declares the tasks, for a program that selects its own edition.
 func ImportedCommands() []scheduler.Option {
 %sreturn []scheduler.Option{
 %s}

@@ -14,7 +14,7 @@ import (
 
 func main() {
 	ctx := context.Background()
-	s, err := scheduler.New(append(ImportedCommands(), scheduler.WithScheduleFile(os.Args[1]), scheduler.WithLogger(slog.New(slog.DiscardHandler)))...)
+	s, err := scheduler.New(append(ImportedOptions(), scheduler.WithoutDataDir(), scheduler.WithScheduleFile(os.Args[1]), scheduler.WithLogger(slog.New(slog.DiscardHandler)))...)
 	check(err)
 	check(s.Start(ctx))
 	for _, name := range os.Args[2:] {
