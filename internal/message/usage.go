@@ -43,5 +43,6 @@ const (
 	UsageWaitDeadline    = "workflow %q waits under a context deadline that is over a minute away, which keeps its handler in memory and which every replay restarts: race a Timer with WaitAny"
 	UsageKeyOfOther      = "a run of task %q was not enqueued, because another tenant holds its unique key: set UniquePerTenant (unique_per_tenant), or enqueue shared work for a single tenant"
 	UsageQueueMisspelled = "task %q uses the undeclared queue %q, so the settings of queue %q do not apply: correct the name, or declare both queues"
+	UsageZeroDelay       = "a run of task %q used up its attempts without waiting, because its handler asked for a retry with no delay (RetryAfter): if the delay is missing or in the past, return a plain error or a positive delay"
 	UsageRetriesPileUp   = "schedule %q allows overlap, and starts more runs while %d or more are being retried: limit its runs to one attempt, or set its overlap policy to skip"
 )

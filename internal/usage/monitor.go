@@ -23,6 +23,7 @@ type Monitor struct {
 	started  atomic.Bool
 	queues   queueNameChecker
 	keys     uniqueKeyChecker
+	retries  immediateRetryChecker
 }
 
 // A RunFinder returns a stored run, which it may read from disk.
@@ -30,7 +31,10 @@ type RunFinder func(store.RunID) (*store.Run, error)
 
 // NewMonitor returns a monitor that reports to r, or does nothing if r is nil.
 func NewMonitor(r *Reporter, find RunFinder) *Monitor {
-	return &Monitor{reporter: r, queues: queueNameChecker{reporter: r}, keys: uniqueKeyChecker{reporter: r, find: find}}
+	return &Monitor{
+		reporter: r, queues: queueNameChecker{reporter: r}, keys: uniqueKeyChecker{reporter: r, find: find},
+		retries: immediateRetryChecker{reporter: r},
+	}
 }
 
 // Start enables [Monitor.Applied]. spawn must call its argument on a goroutine that it owns.
@@ -55,6 +59,8 @@ func (m *Monitor) Applied(st *store.State, b *store.Batch, results []store.Resul
 		case store.EventEnqueued:
 			m.checkExpiry(st, e.Run)
 			m.queues.check(e.Run.Spec)
+		case store.EventRescheduled, store.EventFinished:
+			m.retries.check(st, e)
 		case store.EventQueueSet:
 			m.queues.update(e.Queue)
 		case store.EventTick:
