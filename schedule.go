@@ -47,7 +47,8 @@ type scheduleBuilder struct {
 //   - [OverlapReplace] replaces the run. If the run has never started, the tick is
 //     merged into it instead.
 //
-// Delays requested with [Snooze] or [RetryAfter] are not shortened.
+// Delays requested with [Snooze] or [RetryAfter] are not shortened, but a replacement does not
+// inherit them. A tick inherits only the Retry-After header of an unchanged HTTP task.
 //
 // A run that takes the place of a tick gets the schedule's current timeouts, retries, queue,
 // priority, labels and resources, except those that an operator changed on the run. Once it has

@@ -149,6 +149,7 @@ func (h *attemptCommandHandler) endAttempt(r *Run, n Run, rep *Report) Code {
 	if rep.Outcome.handlerReturned() {
 		h.recordSurvival(&n, rep.Outcome)
 		h.sessions.recordReturn(&n)
+		n.clearServerWait()
 	}
 
 	switch rep.Outcome {
@@ -236,6 +237,7 @@ func (h *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	if sc := h.schedules.scheduleOf(n); sc != nil && sc.fixedDelay() && rep.Outcome != OutcomeRetryAfter && rep.Outcome != OutcomeUnreadable {
 		delay = min(delay, sc.Trigger.Every)
 	}
+	n.More.ServerWait = h.serverWait(r, rep)
 	h.reschedule(r, n, rep.Outcome, delay)
 	if !rep.Outcome.abandoned() { // a deploy or a lost worker is not the input's fault
 		h.finalizer.scheduleHandler.yieldToMergedTick(n)

@@ -15,6 +15,7 @@ type scheduledRunCreator struct {
 	runs            *runTable
 	calendars       *calendarTable
 	schedules       *scheduleTable
+	sessions        *sessionTable
 	tickRecorder    *tickOutcomeRecorder
 	scheduleHandler *scheduleCommandHandler
 	finalizer       *runFinalizer

@@ -85,11 +85,13 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 
 	blocker, decision := n.checkOverlap(WaitQueued, s.runs.queues.stopping)
 	status := ""
-	yields := decision == decisionSkip || decision == decisionQueue || decision == decisionReplace && s.runs.singleUnstarted(n.Live)
+	merges := decision == decisionReplace && len(n.Live) == 1 && !s.replaceable(s.runs.LiveRun(n.Live[0]))
+	yields := decision == decisionSkip || decision == decisionQueue || merges
 	if yields && len(n.Live) > 0 {
 		blocker, status = s.expedite(n.Live, t.Delay)
 	}
 
+	var wait *ServerWait
 	switch {
 	case status != "" && n.Overlap != OverlapQueue:
 		n.Skips = 0
@@ -132,6 +134,7 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 		s.tickRecorder.record(n, tick)
 		return
 	case decision == decisionReplace:
+		wait = s.inheritedWait(r, n.Live)
 		if !s.replaceLive(n) {
 			decision = decisionQueue
 		}
@@ -144,6 +147,7 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 	if ahead := t.Nominal - s.now(clock); ahead > 0 && ahead <= maxLeaseLead {
 		r.Due += ahead
 	}
+	r.postponeUntil(wait)
 	switch {
 	case decision == decisionQueue && len(n.Live) == 0: // behind a canceled handler
 		n.Skips = 0

@@ -306,6 +306,10 @@ type Report struct {
 	Delay    int64   `msg:"d,omitempty"` // ns; from the handler (OutcomeRetryAfter, OutcomeSnoozed) or worker (OutcomeReleased)
 	Backoff  int64   `msg:"j,omitempty"` // ns; OutcomeFailed, OutcomeUnreadable: stamped by the leader with [Retry.Delay]
 
+	// ServerDelay is the Retry-After header, in ns, of an HTTP task's OutcomeRetryAfter. Delay is
+	// longer if the run's backoff is. It is ignored below format level 10.
+	ServerDelay int64 `msg:"sd,omitempty" json:",omitempty"`
+
 	Awaits    []RunID `msg:"a,omitempty"`  // OutcomeWaits: the awaited steps
 	AwaitsAny bool    `msg:"wa,omitempty"` // one of Awaits is enough; requires format level 2
 

@@ -6928,8 +6928,8 @@ func (z *RearmTick) Msgsize() (s int) {
 func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(17)
-	var zb0001Mask uint32 /* 17 bits */
+	zb0001Len := uint32(18)
+	var zb0001Mask uint32 /* 18 bits */
 	_ = zb0001Mask
 	if z.Started == 0 {
 		zb0001Len--
@@ -6959,33 +6959,37 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
-	if z.Awaits == nil {
+	if z.ServerDelay == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.AwaitsAny == false {
+	if z.Awaits == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Follow.IsZero() {
+	if z.AwaitsAny == false {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Followed == false {
+	if z.Follow.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Typed == nil {
+	if z.Followed == false {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Logged == 0 {
+	if z.Typed == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.Site == nil {
+	if z.Logged == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000
+	}
+	if z.Site == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -7045,6 +7049,11 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendInt64(o, z.Backoff)
 		}
 		if (zb0001Mask & 0x400) == 0 { // if not omitted
+			// string "sd"
+			o = append(o, 0xa2, 0x73, 0x64)
+			o = msgp.AppendInt64(o, z.ServerDelay)
+		}
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Awaits)))
@@ -7056,12 +7065,12 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "wa"
 			o = append(o, 0xa2, 0x77, 0x61)
 			o = msgp.AppendBool(o, z.AwaitsAny)
 		}
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o, err = z.Follow.MarshalMsg(o)
@@ -7070,12 +7079,12 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "x"
 			o = append(o, 0xa1, 0x78)
 			o = msgp.AppendBool(o, z.Followed)
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "te"
 			o = append(o, 0xa2, 0x74, 0x65)
 			if z.Typed == nil {
@@ -7088,12 +7097,12 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			o = msgp.AppendUint32(o, z.Logged)
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "si"
 			o = append(o, 0xa2, 0x73, 0x69)
 			if z.Site == nil {
@@ -7188,6 +7197,12 @@ func (z *Report) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Backoff")
 				return
 			}
+		case "sd":
+			z.ServerDelay, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ServerDelay")
+				return
+			}
 		case "a":
 			var zb0002 uint32
 			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -7279,7 +7294,7 @@ func (z *Report) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Report) Msgsize() (s int) {
-	s = 3 + 2 + z.Run.Msgsize() + 2 + msgp.Uint64Size + 2 + z.Outcome.Msgsize() + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + z.Run.Msgsize() + 2 + msgp.Uint64Size + 2 + z.Outcome.Msgsize() + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Int64Size + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Awaits {
 		s += z.Awaits[za0001].Msgsize()
 	}

@@ -11,6 +11,9 @@ import (
 func format10Records() map[string]record {
 	records := format9Records()
 	records["merged-tick"] = &store.RunMore{Merged: &store.MergedTick{At: 1, Since: 2}}
+	records["server-wait-report"] = &store.Report{Outcome: store.OutcomeRetryAfter, Delay: 2, ServerDelay: 1}
+	records["server-wait-run"] = &store.RunMore{ServerWait: &store.ServerWait{Until: 1, Session: 2, Fence: 3}}
+	records["server-wait-session"] = &store.Session{ID: 1, Node: "n", ReloadFence: 2}
 	records["edition-defaults"] = &store.SetDefaults{Session: 1, Edition: 2027}
 	records["counts-canceled-defaults"] = &store.SetDefaults{Session: 1, CountsCanceled: true}
 	records["counts-canceled-session"] = &store.Session{ID: 1, Node: "n", CountsCanceled: true}

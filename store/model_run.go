@@ -152,6 +152,8 @@ type RunMore struct {
 	// the run did not take because it had started. Level 10.
 	Merged *MergedTick `msg:"mg,omitempty" json:",omitempty"`
 
+	ServerWait *ServerWait `msg:"sw,omitempty" json:",omitempty"` // only in a scheduled run; level 10
+
 	Failing uint32 `msg:"fl,omitempty"` // once final: its schedule's consecutive failures, including this run if it failed
 
 	Trace string `msg:"w,omitempty"` // W3C traceparent of the enqueuing span; see also [TraceSeparator]
@@ -468,6 +470,14 @@ func (m *RunMore) expiredBy(elapsed int64) bool { return m.ExpireAt != 0 && m.Ex
 type RunTick struct {
 	At   int64  `msg:"a"`           // [RunMore].Nominal, or the creation time after a manual start
 	Zone string `msg:"z,omitempty"` // IANA name; "" is UTC
+}
+
+// A ServerWait is the delay that a server asked of an HTTP task, in the last attempt of a run
+// or of the run that it replaced. It is immutable.
+type ServerWait struct {
+	Until   int64  `msg:"u"` // ns elapsed
+	Session uint64 `msg:"w"` // of that attempt, like Fence
+	Fence   uint64 `msg:"g"`
 }
 
 // A MergedTick is a tick that gets a run of its own if the run into which it merged fails again.

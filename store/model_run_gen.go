@@ -1250,8 +1250,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(49)
-	var zb0001Mask uint64 /* 49 bits */
+	zb0001Len := uint32(50)
+	var zb0001Mask uint64 /* 50 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1321,133 +1321,137 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Failing == 0 {
+	if z.ServerWait == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Trace == "" {
+	if z.Failing == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.Checkpoint == nil {
+	if z.Trace == "" {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.Result == nil {
+	if z.Checkpoint == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.Error == "" {
+	if z.Result == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.Panicked == false {
+	if z.Error == "" {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.TimedOut == false {
+	if z.Panicked == false {
 		zb0001Len--
 		zb0001Mask |= 0x800000
 	}
-	if z.Revived == 0 {
+	if z.TimedOut == false {
 		zb0001Len--
 		zb0001Mask |= 0x1000000
 	}
-	if z.Unread == 0 {
+	if z.Revived == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x2000000
 	}
-	if z.Home == 0 {
+	if z.Unread == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x4000000
 	}
-	if z.FailedAttempts == 0 {
+	if z.Home == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000000
 	}
-	if z.OwnAdmission == false {
+	if z.FailedAttempts == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000000
 	}
-	if z.OrderOffset == 0 {
+	if z.OwnAdmission == false {
 		zb0001Len--
 		zb0001Mask |= 0x20000000
 	}
-	if z.ActiveFrom == 0 {
+	if z.OrderOffset == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40000000
 	}
-	if z.Debounce == nil {
+	if z.ActiveFrom == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x80000000
 	}
-	if z.Rescheduled == 0 {
+	if z.Debounce == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000
 	}
-	if z.Overridden == 0 {
+	if z.Rescheduled == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x200000000
 	}
-	if z.EndedWithParent == false {
+	if z.Overridden == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x400000000
 	}
-	if z.Effects == 0 {
+	if z.EndedWithParent == false {
 		zb0001Len--
 		zb0001Mask |= 0x800000000
 	}
-	if z.Progress == nil {
+	if z.Effects == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000
 	}
-	if z.Typed == nil {
+	if z.Progress == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000
 	}
-	if z.Move == nil {
+	if z.Typed == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000
 	}
-	if z.Site == nil {
+	if z.Move == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000000
 	}
-	if z.Suspicion == nil {
+	if z.Site == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000000
 	}
-	if z.Quarantine == nil {
+	if z.Suspicion == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000000
 	}
-	if z.Resolution == nil {
+	if z.Quarantine == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000000
 	}
-	if z.LostFence == 0 {
+	if z.Resolution == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000000000
 	}
-	if z.Lost == nil {
+	if z.LostFence == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x100000000000
 	}
-	if z.Kept == nil {
+	if z.Lost == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000000000
 	}
-	if z.Attempts == nil {
+	if z.Kept == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000000000
 	}
-	if z.Steps == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000000000
 	}
-	if z.Streams == nil {
+	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000000
+	}
+	if z.Streams == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2000000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1590,76 +1594,94 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+			// string "sw"
+			o = append(o, 0xa2, 0x73, 0x77)
+			if z.ServerWait == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// map header, size 3
+				// string "u"
+				o = append(o, 0x83, 0xa1, 0x75)
+				o = msgp.AppendInt64(o, z.ServerWait.Until)
+				// string "w"
+				o = append(o, 0xa1, 0x77)
+				o = msgp.AppendUint64(o, z.ServerWait.Session)
+				// string "g"
+				o = append(o, 0xa1, 0x67)
+				o = msgp.AppendUint64(o, z.ServerWait.Fence)
+			}
+		}
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "fl"
 			o = append(o, 0xa2, 0x66, 0x6c)
 			o = msgp.AppendUint32(o, z.Failing)
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o = msgp.AppendString(o, z.Trace)
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "c"
 			o = append(o, 0xa1, 0x63)
 			o = msgp.AppendBytes(o, z.Checkpoint)
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "r"
 			o = append(o, 0xa1, 0x72)
 			o = msgp.AppendBytes(o, z.Result)
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendString(o, z.Error)
 		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "p"
 			o = append(o, 0xa1, 0x70)
 			o = msgp.AppendBool(o, z.Panicked)
 		}
-		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
 			// string "to"
 			o = append(o, 0xa2, 0x74, 0x6f)
 			o = msgp.AppendBool(o, z.TimedOut)
 		}
-		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendUint32(o, z.Revived)
 		}
-		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
 			// string "d"
 			o = append(o, 0xa1, 0x64)
 			o = msgp.AppendUint32(o, z.Unread)
 		}
-		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o = msgp.AppendUint32(o, z.Home)
 		}
-		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
 			// string "fa"
 			o = append(o, 0xa2, 0x66, 0x61)
 			o = msgp.AppendUint32(o, z.FailedAttempts)
 		}
-		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
 			// string "oa"
 			o = append(o, 0xa2, 0x6f, 0x61)
 			o = msgp.AppendBool(o, z.OwnAdmission)
 		}
-		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
 			// string "oo"
 			o = append(o, 0xa2, 0x6f, 0x6f)
 			o = msgp.AppendInt64(o, z.OrderOffset)
 		}
-		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
 			// string "af"
 			o = append(o, 0xa2, 0x61, 0x66)
 			o = msgp.AppendUint64(o, z.ActiveFrom)
 		}
-		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
 			// string "db"
 			o = append(o, 0xa2, 0x64, 0x62)
 			if z.Debounce == nil {
@@ -1672,27 +1694,27 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
 			// string "rs"
 			o = append(o, 0xa2, 0x72, 0x73)
 			o = msgp.AppendInt64(o, z.Rescheduled)
 		}
-		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
 			// string "ov"
 			o = append(o, 0xa2, 0x6f, 0x76)
 			o = msgp.AppendUint64(o, z.Overridden)
 		}
-		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
 			// string "wp"
 			o = append(o, 0xa2, 0x77, 0x70)
 			o = msgp.AppendBool(o, z.EndedWithParent)
 		}
-		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
 			// string "ef"
 			o = append(o, 0xa2, 0x65, 0x66)
 			o = msgp.AppendUint8(o, uint8(z.Effects))
 		}
-		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
 			// string "cp"
 			o = append(o, 0xa2, 0x63, 0x70)
 			if z.Progress == nil {
@@ -1705,32 +1727,32 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
 			// string "te"
 			o = append(o, 0xa2, 0x74, 0x65)
 			if z.Typed == nil {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0004Len := uint32(2)
-				var zb0004Mask uint8 /* 2 bits */
-				_ = zb0004Mask
+				zb0005Len := uint32(2)
+				var zb0005Mask uint8 /* 2 bits */
+				_ = zb0005Mask
 				if z.Typed.Payloads == nil {
-					zb0004Len--
-					zb0004Mask |= 0x2
+					zb0005Len--
+					zb0005Mask |= 0x2
 				}
-				// variable map header, size zb0004Len
-				o = append(o, 0x80|uint8(zb0004Len))
+				// variable map header, size zb0005Len
+				o = append(o, 0x80|uint8(zb0005Len))
 
 				// skip if no fields are to be emitted
-				if zb0004Len != 0 {
+				if zb0005Len != 0 {
 					// string "n"
 					o = append(o, 0xa1, 0x6e)
 					o = msgp.AppendArrayHeader(o, uint32(len(z.Typed.Names)))
 					for za0002 := range z.Typed.Names {
 						o = msgp.AppendString(o, z.Typed.Names[za0002])
 					}
-					if (zb0004Mask & 0x2) == 0 { // if not omitted
+					if (zb0005Mask & 0x2) == 0 { // if not omitted
 						// string "p"
 						o = append(o, 0xa1, 0x70)
 						o = msgp.AppendBytes(o, z.Typed.Payloads)
@@ -1738,32 +1760,32 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
 			// string "mv"
 			o = append(o, 0xa2, 0x6d, 0x76)
 			if z.Move == nil {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0005Len := uint32(3)
-				var zb0005Mask uint8 /* 3 bits */
-				_ = zb0005Mask
+				zb0006Len := uint32(3)
+				var zb0006Mask uint8 /* 3 bits */
+				_ = zb0006Mask
 				if z.Move.Cause == "" {
-					zb0005Len--
-					zb0005Mask |= 0x4
+					zb0006Len--
+					zb0006Mask |= 0x4
 				}
-				// variable map header, size zb0005Len
-				o = append(o, 0x80|uint8(zb0005Len))
+				// variable map header, size zb0006Len
+				o = append(o, 0x80|uint8(zb0006Len))
 
 				// skip if no fields are to be emitted
-				if zb0005Len != 0 {
+				if zb0006Len != 0 {
 					// string "g"
 					o = append(o, 0xa1, 0x67)
 					o = msgp.AppendUint64(o, z.Move.Fence)
 					// string "w"
 					o = append(o, 0xa1, 0x77)
 					o = msgp.AppendString(o, z.Move.From)
-					if (zb0005Mask & 0x4) == 0 { // if not omitted
+					if (zb0006Mask & 0x4) == 0 { // if not omitted
 						// string "c"
 						o = append(o, 0xa1, 0x63)
 						o = msgp.AppendString(o, z.Move.Cause)
@@ -1771,7 +1793,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
 			// string "si"
 			o = append(o, 0xa2, 0x73, 0x69)
 			if z.Site == nil {
@@ -1784,7 +1806,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
 			// string "su"
 			o = append(o, 0xa2, 0x73, 0x75)
 			if z.Suspicion == nil {
@@ -1797,7 +1819,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
 			// string "qu"
 			o = append(o, 0xa2, 0x71, 0x75)
 			if z.Quarantine == nil {
@@ -1810,7 +1832,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
 			// string "rv"
 			o = append(o, 0xa2, 0x72, 0x76)
 			if z.Resolution == nil {
@@ -1823,12 +1845,12 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
 			// string "lf"
 			o = append(o, 0xa2, 0x6c, 0x66)
 			o = msgp.AppendUint64(o, z.LostFence)
 		}
-		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000000) == 0 { // if not omitted
 			// string "la"
 			o = append(o, 0xa2, 0x6c, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Lost)))
@@ -1840,7 +1862,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000000) == 0 { // if not omitted
 			// string "kr"
 			o = append(o, 0xa2, 0x6b, 0x72)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Kept)))
@@ -1852,7 +1874,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
@@ -1864,7 +1886,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1877,7 +1899,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x1000000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000000000) == 0 { // if not omitted
 			// string "sm"
 			o = append(o, 0xa2, 0x73, 0x6d)
 			if z.Streams == nil {
@@ -2118,6 +2140,58 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "sw":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.ServerWait = nil
+			} else {
+				if z.ServerWait == nil {
+					z.ServerWait = new(ServerWait)
+				}
+				var zb0005 uint32
+				zb0005, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "ServerWait")
+					return
+				}
+				for zb0005 > 0 {
+					zb0005--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "ServerWait")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "u":
+						z.ServerWait.Until, bts, err = msgp.ReadInt64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "ServerWait", "Until")
+							return
+						}
+					case "w":
+						z.ServerWait.Session, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "ServerWait", "Session")
+							return
+						}
+					case "g":
+						z.ServerWait.Fence, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "ServerWait", "Fence")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "ServerWait")
+							return
+						}
+					}
+				}
+			}
 		case "fl":
 			z.Failing, bts, err = msgp.ReadUint32Bytes(bts)
 			if err != nil {
@@ -2239,13 +2313,13 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			}
 		case "ef":
 			{
-				var zb0005 uint8
-				zb0005, bts, err = msgp.ReadUint8Bytes(bts)
+				var zb0006 uint8
+				zb0006, bts, err = msgp.ReadUint8Bytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Effects")
 					return
 				}
-				z.Effects = Effects(zb0005)
+				z.Effects = Effects(zb0006)
 			}
 		case "cp":
 			if msgp.IsNil(bts) {
@@ -2275,14 +2349,14 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Typed == nil {
 					z.Typed = new(TypedErrors)
 				}
-				var zb0006 uint32
-				zb0006, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0007 uint32
+				zb0007, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Typed")
 					return
 				}
-				for zb0006 > 0 {
-					zb0006--
+				for zb0007 > 0 {
+					zb0007--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Typed")
@@ -2290,16 +2364,16 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 					switch msgp.UnsafeString(field) {
 					case "n":
-						var zb0007 uint32
-						zb0007, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						var zb0008 uint32
+						zb0008, bts, err = msgp.ReadArrayHeaderBytes(bts)
 						if err != nil {
 							err = msgp.WrapError(err, "Typed", "Names")
 							return
 						}
-						if cap(z.Typed.Names) >= int(zb0007) {
-							z.Typed.Names = (z.Typed.Names)[:zb0007]
+						if cap(z.Typed.Names) >= int(zb0008) {
+							z.Typed.Names = (z.Typed.Names)[:zb0008]
 						} else {
-							z.Typed.Names = make([]string, zb0007)
+							z.Typed.Names = make([]string, zb0008)
 						}
 						for za0002 := range z.Typed.Names {
 							z.Typed.Names[za0002], bts, err = msgp.ReadStringBytes(bts)
@@ -2334,14 +2408,14 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Move == nil {
 					z.Move = new(Move)
 				}
-				var zb0008 uint32
-				zb0008, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0009 uint32
+				zb0009, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Move")
 					return
 				}
-				for zb0008 > 0 {
-					zb0008--
+				for zb0009 > 0 {
+					zb0009--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Move")
@@ -2450,16 +2524,16 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "la":
-			var zb0009 uint32
-			zb0009, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0010 uint32
+			zb0010, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Lost")
 				return
 			}
-			if cap(z.Lost) >= int(zb0009) {
-				z.Lost = (z.Lost)[:zb0009]
+			if cap(z.Lost) >= int(zb0010) {
+				z.Lost = (z.Lost)[:zb0010]
 			} else {
-				z.Lost = make([]LostAttempt, zb0009)
+				z.Lost = make([]LostAttempt, zb0010)
 			}
 			for za0003 := range z.Lost {
 				bts, err = z.Lost[za0003].UnmarshalMsg(bts)
@@ -2469,16 +2543,16 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				}
 			}
 		case "kr":
-			var zb0010 uint32
-			zb0010, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0011 uint32
+			zb0011, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Kept")
 				return
 			}
-			if cap(z.Kept) >= int(zb0010) {
-				z.Kept = (z.Kept)[:zb0010]
+			if cap(z.Kept) >= int(zb0011) {
+				z.Kept = (z.Kept)[:zb0011]
 			} else {
-				z.Kept = make([]KeptResult, zb0010)
+				z.Kept = make([]KeptResult, zb0011)
 			}
 			for za0004 := range z.Kept {
 				bts, err = z.Kept[za0004].UnmarshalMsg(bts)
@@ -2488,16 +2562,16 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				}
 			}
 		case "a":
-			var zb0011 uint32
-			zb0011, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0012 uint32
+			zb0012, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Attempts")
 				return
 			}
-			if cap(z.Attempts) >= int(zb0011) {
-				z.Attempts = (z.Attempts)[:zb0011]
+			if cap(z.Attempts) >= int(zb0012) {
+				z.Attempts = (z.Attempts)[:zb0012]
 			} else {
-				z.Attempts = make([]Attempt, zb0011)
+				z.Attempts = make([]Attempt, zb0012)
 			}
 			for za0005 := range z.Attempts {
 				bts, err = z.Attempts[za0005].UnmarshalMsg(bts)
@@ -2575,6 +2649,12 @@ func (z *RunMore) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += 1 + 2 + msgp.Int64Size + 2 + msgp.Uint64Size
+	}
+	s += 3
+	if z.ServerWait == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
 	}
 	s += 3 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Trace) + 2 + msgp.BytesPrefixSize + len(z.Checkpoint) + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + msgp.BoolSize + 3 + msgp.Int64Size + 3 + msgp.Uint64Size + 3
 	if z.Debounce == nil {
@@ -2784,6 +2864,76 @@ func (z *RunTick) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z RunTick) Msgsize() (s int) {
 	s = 1 + 2 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Zone)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z ServerWait) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 3
+	// string "u"
+	o = append(o, 0x83, 0xa1, 0x75)
+	o = msgp.AppendInt64(o, z.Until)
+	// string "w"
+	o = append(o, 0xa1, 0x77)
+	o = msgp.AppendUint64(o, z.Session)
+	// string "g"
+	o = append(o, 0xa1, 0x67)
+	o = msgp.AppendUint64(o, z.Fence)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ServerWait) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "u":
+			z.Until, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Until")
+				return
+			}
+		case "w":
+			z.Session, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Session")
+				return
+			}
+		case "g":
+			z.Fence, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Fence")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z ServerWait) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
 	return
 }
 

@@ -581,6 +581,9 @@ type Session struct {
 	// or total timeout, until they are reported or exceed [StopTimeout]. It requires format level 10.
 	CountsCanceled bool `msg:"cc,omitempty"`
 
+	// ReloadFence is the cluster's last fencing token when the process last reloaded its commands. Level 10.
+	ReloadFence uint64 `msg:"rf,omitempty" json:",omitempty"`
+
 	Opened  int64  `msg:"o"`           // ns elapsed
 	Seen    int64  `msg:"s"`           // ns elapsed of its last command
 	Acked   uint64 `msg:"a"`           // results with a lower Seq were discarded

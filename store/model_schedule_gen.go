@@ -4137,8 +4137,8 @@ func (z *SegmentWorkflows) Msgsize() (s int) {
 func (z *Session) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(26)
-	var zb0001Mask uint32 /* 26 bits */
+	zb0001Len := uint32(27)
+	var zb0001Mask uint32 /* 27 bits */
 	_ = zb0001Mask
 	if z.Tasks == nil {
 		zb0001Len--
@@ -4200,29 +4200,33 @@ func (z *Session) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Ended == false {
+	if z.ReloadFence == 0 {
 		zb0001Len--
-		zb0001Mask |= 0x100000
+		zb0001Mask |= 0x20000
 	}
-	if z.Stops == false {
+	if z.Ended == false {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.Results == nil {
+	if z.Stops == false {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.Worker == false {
+	if z.Results == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000
 	}
-	if z.Process == 0 {
+	if z.Worker == false {
 		zb0001Len--
 		zb0001Mask |= 0x1000000
 	}
-	if z.Patience == 0 {
+	if z.Process == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x2000000
+	}
+	if z.Patience == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -4346,6 +4350,11 @@ func (z *Session) MarshalMsg(b []byte) (o []byte, err error) {
 			o = append(o, 0xa2, 0x63, 0x63)
 			o = msgp.AppendBool(o, z.CountsCanceled)
 		}
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+			// string "rf"
+			o = append(o, 0xa2, 0x72, 0x66)
+			o = msgp.AppendUint64(o, z.ReloadFence)
+		}
 		// string "o"
 		o = append(o, 0xa1, 0x6f)
 		o = msgp.AppendInt64(o, z.Opened)
@@ -4355,17 +4364,17 @@ func (z *Session) MarshalMsg(b []byte) (o []byte, err error) {
 		// string "a"
 		o = append(o, 0xa1, 0x61)
 		o = msgp.AppendUint64(o, z.Acked)
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendBool(o, z.Ended)
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "p"
 			o = append(o, 0xa1, 0x70)
 			o = msgp.AppendBool(o, z.Stops)
 		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "r"
 			o = append(o, 0xa1, 0x72)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Results)))
@@ -4383,17 +4392,17 @@ func (z *Session) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o = msgp.AppendBool(o, z.Worker)
 		}
-		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
 			// string "k"
 			o = append(o, 0xa1, 0x6b)
 			o = msgp.AppendUint64(o, z.Process)
 		}
-		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
 			// string "z"
 			o = append(o, 0xa1, 0x7a)
 			o = msgp.AppendInt64(o, z.Patience)
@@ -4596,6 +4605,12 @@ func (z *Session) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "CountsCanceled")
 				return
 			}
+		case "rf":
+			z.ReloadFence, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ReloadFence")
+				return
+			}
 		case "o":
 			z.Opened, bts, err = msgp.ReadInt64Bytes(bts)
 			if err != nil {
@@ -4730,7 +4745,7 @@ func (z *Session) Msgsize() (s int) {
 	} else {
 		s += z.Site.Msgsize()
 	}
-	s += 3 + msgp.Uint16Size + 3 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
+	s += 3 + msgp.Uint16Size + 3 + msgp.BoolSize + 3 + msgp.Uint64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
 	for za0005 := range z.Results {
 		s += 1 + 2 + msgp.Uint64Size + 2 + z.Results[za0005].Result.Msgsize()
 	}

@@ -70,7 +70,7 @@ func NewState() *State {
 	s.enqueuer = &enqueueCommandHandler{shared, s.historySegmentTable, s.sessionTable, s.runTable, s.uniqueKeyTable, s.stepIndex, s.scheduleTable, s.scheduleHandler, s.finalizer}
 	s.steps = &workflowStepCommandHandler{shared, s.sessionTable, s.runTable, s.stepIndex, s.finalizer, s.enqueuer}
 	s.attempts = &attemptCommandHandler{shared, s.queueTable, s.sessionTable, s.runTable, s.scheduleTable, s.finalizer, s.steps}
-	s.runCreator = &scheduledRunCreator{shared, s.runTable, s.calendarTable, s.scheduleTable, s.tickRecorder, s.scheduleHandler, s.finalizer}
+	s.runCreator = &scheduledRunCreator{shared, s.runTable, s.calendarTable, s.scheduleTable, s.sessionTable, s.tickRecorder, s.scheduleHandler, s.finalizer}
 	return s
 }
 

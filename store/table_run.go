@@ -203,15 +203,6 @@ func (t *runTable) flushEntry(n *Run) *ChangedRun {
 	return c
 }
 
-// singleUnstarted reports whether live holds exactly one run, and that run has not started.
-//
-// [OverlapReplace] does not replace such a run. Each replacement would go to the
-// back of the queue, so no run would ever start if the queueing delay exceeded the
-// schedule's interval.
-func (t *runTable) singleUnstarted(live []RunID) bool {
-	return len(live) == 1 && !t.LiveRun(live[0]).hasStarted()
-}
-
 // PausedBy returns r if it is paused, or else its closest paused ancestor workflow, or
 // nil. Pausing a workflow marks only that run, yet holds its current and future steps.
 // A pause on failure has the same effect.

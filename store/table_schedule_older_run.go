@@ -67,7 +67,7 @@ func blockingOlderRun(s *State, sc *Schedule) (run *Run, lasting bool) {
 	h := s.finalizer.scheduleHandler
 	r := h.olderRun(sc)
 	switch {
-	case r == nil, sc.Overlap == OverlapReplace && r.hasStarted():
+	case r == nil, sc.Overlap == OverlapReplace && h.replaceable(r):
 		return r, false
 	case sc.Overlap == OverlapQueue:
 		return r, true

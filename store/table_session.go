@@ -6,6 +6,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // sessionTable holds the sessions of nodes and workers, and every task they have
@@ -137,6 +139,9 @@ func (t *sessionTable) setDefaults(c *SetDefaults) Result {
 		t.queues.slots -= ses.capacity()
 		ses.Tasks, ses.Warning, ses.Updated = u.Tasks, u.Warning, true
 		ses.Slots = cmp.Or(u.Slots, ses.Slots)
+		if u.Reload != "" && format.InheritedServerWait.Open(t) {
+			ses.ReloadFence = t.meta.Fence
+		}
 		t.queues.slots += ses.capacity()
 		t.register(slices.Concat(u.Tasks, u.Asks), u.Uses)
 		t.emit(Event{Kind: EventSessionOpened, Session: ses.ID})

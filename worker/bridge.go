@@ -25,6 +25,8 @@ var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	EndStreamSegment: (*Execution).endStreamSegment,
 	LastAppend:       (*Execution).lastAppend,
 
+	RetryAfterServer: retryAfterServer,
+
 	Activity:    func(pool any) workerbridge.Activity { return pool.(*Pool).activity() },
 	GrowSlots:   func(pool any, n int) { pool.(*Pool).growSlots(n) },
 	SetEdition:  func(pool any, e edition.Edition) { pool.(*Pool).edition = e },

@@ -106,12 +106,26 @@ func RetryAfter(err error, d time.Duration) error {
 	if err == nil {
 		return nil
 	}
-	return &retryAfterError{err, max(d, 0)}
+	return &retryAfterError{err: err, delay: max(d, 0)}
+}
+
+// retryAfterServer is [RetryAfter] for a server's delay, which does not shorten the backoff.
+func retryAfterServer(err error, asked, backoff time.Duration) error {
+	return &retryAfterError{err: err, delay: max(asked, backoff), serverDelay: asked}
+}
+
+// serverDelay returns the server's part, in ns, of the delay that err requests, or 0.
+func serverDelay(err error) int64 {
+	if retry, ok := errors.AsType[*retryAfterError](err); ok {
+		return int64(retry.serverDelay)
+	}
+	return 0
 }
 
 type retryAfterError struct {
-	err   error
-	delay time.Duration
+	err         error
+	delay       time.Duration
+	serverDelay time.Duration // see [store.Report].ServerDelay
 }
 
 func (e *retryAfterError) Error() string { return e.err.Error() }

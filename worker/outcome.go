@@ -75,6 +75,9 @@ func (x *Execution) conclude(result []byte, err error, now clockReading) store.R
 	if rep.Outcome, rep.Delay = classify(err, verdict); rep.Outcome == store.OutcomeSucceeded {
 		rep.Result = result
 	}
+	if rep.Outcome == store.OutcomeRetryAfter {
+		rep.ServerDelay = serverDelay(err)
+	}
 	if rep.Outcome == store.OutcomeInterrupted && !received {
 		rep.Outcome = store.OutcomeReleased
 		return rep

@@ -474,6 +474,10 @@ const ScheduleCorrections Gate = 9
 // input has merged into it, and gives that tick a new run. Before, the started run got the input.
 const StartedRunKeepsInput Gate = 10
 
+// InheritedServerWait makes a tick under OverlapReplace wait for the Retry-After header that an
+// unchanged HTTP task received. Before, it repeated the request at once.
+const InheritedServerWait Gate = 10
+
 // OrderedCatchUp queues a tick behind an unpaced catch-up under OverlapQueue. Before, it ran
 // ahead of the remaining missed ticks.
 const OrderedCatchUp Gate = 9

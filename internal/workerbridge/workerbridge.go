@@ -33,6 +33,8 @@ type Operations[E any] struct {
 	EndStreamSegment func(E, bool)
 	LastAppend       func(E) (uint64, bool)
 
+	RetryAfterServer func(err error, asked, backoff time.Duration) error
+
 	Activity    func(pool any) Activity
 	GrowSlots   func(pool any, n int)
 	SetHandlers func(pool, handlers any)
@@ -45,13 +47,15 @@ var (
 	growSlots   func(pool any, n int)
 	setHandlers func(pool, handlers any)
 	setEdition  func(pool any, e edition.Edition)
+
+	retryAfterServer func(err error, asked, backoff time.Duration) error
 )
 
 // Register installs ops. Package worker calls it once, as "var _ = Register(...)", hence
 // the empty result.
 func Register[E any](ops Operations[E]) struct{} {
 	registered, setHandlers, growSlots, activity = &ops, ops.SetHandlers, ops.GrowSlots, ops.Activity
-	setEdition = ops.SetEdition
+	setEdition, retryAfterServer = ops.SetEdition, ops.RetryAfterServer
 	return struct{}{}
 }
 
@@ -119,6 +123,12 @@ func EndStreamReplay[E any](x E) { operations[E]().EndStreamReplay(x) }
 // EndStreamSegment notes that the handler of x has reached a step. If isNew, a retry first
 // compares the items that it has skipped since the previous step with the stored ones.
 func EndStreamSegment[E any](x E, isNew bool) { operations[E]().EndStreamSegment(x, isNew) }
+
+// RetryAfterServer wraps err like worker.RetryAfter. The run waits for the longer of its backoff
+// and the delay that a server asked for. Other runs that the error holds back wait only for the latter.
+func RetryAfterServer(err error, asked, backoff time.Duration) error {
+	return retryAfterServer(err, asked, backoff)
+}
 
 // SetHandlers adds a map[string]worker.Handler to a *worker.Pool that already has handlers.
 // They replace those of the same tasks, except in attempts that have started.

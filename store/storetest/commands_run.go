@@ -193,6 +193,10 @@ func (g *Generator) complete(s *store.State) store.Command {
 			Delay: g.rng.Int64N(int64(time.Minute)) - int64(time.Second), Backoff: g.rng.Int64N(int64(time.Minute)),
 		}
 
+		if format.InheritedServerWait.Open(s) && rep.Outcome == store.OutcomeRetryAfter {
+			rep.ServerDelay = min(rep.Delay, rep.Backoff)
+		}
+
 		if r != nil {
 			rep.Fence = r.Fence
 			if len(c.Reports) == 0 && !g.oneIn(20) {

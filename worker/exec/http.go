@@ -38,6 +38,10 @@ type Response struct {
 	// Body is the response body, truncated to 64 KiB. A body that is not JSON is
 	// encoded as a JSON string.
 	Body json.RawMessage `json:"body,omitempty"`
+
+	// Header holds the response's headers, with secrets redacted. It is set only for
+	// [Endpoint].Judge, and is never stored or logged.
+	Header http.Header `json:"-"`
 }
 
 // HTTP declares a task that sends an HTTP request; see [WithHTTP]. The options are
@@ -87,7 +91,8 @@ type Endpoint struct {
 	// The rest fail permanently. Redirects are not followed.
 	//
 	// A retry waits for the longer of the run's backoff and Retry-After, which is
-	// capped at an hour. Return [scheduler.RetryAfter] to override both.
+	// capped at an hour. Return [scheduler.RetryAfter] to override both, for example
+	// with a delay from another field of [Response].Header.
 	Judge func(Response) error
 }
 
@@ -205,9 +210,11 @@ func (c *httpRunner) readResponse(ctx context.Context, resp *http.Response, secr
 	if len(text) == limit { // truncation may have split a secret
 		body = body[:max(len(body)-secretFilter.longest, 0)]
 	}
-	response := Response{resp.StatusCode, asJSON(body)}
+	response := Response{Status: resp.StatusCode, Body: asJSON(body)}
 	if c.Judge != nil {
-		return response, c.Judge(response)
+		judged := response
+		judged.Header = secretFilter.redactHeader(resp.Header)
+		return response, c.Judge(judged)
 	}
 	return response, judgeStatus(ctx, resp, body)
 }

@@ -263,6 +263,8 @@ func TestHTTP_RetryDelay(t *testing.T) {
 		"malformed":        {"soon", nil, backoff},
 		"below backoff":    {"1", nil, backoff},
 		"above backoff":    {"1800", nil, 30 * time.Minute},
+		"decimal":          {"1800.0", nil, 30 * time.Minute},
+		"exponent":         {"18e2", nil, backoff},
 		"above limit":      {"3601", nil, time.Hour},
 		"overflow":         {"99999999999999999999", nil, time.Hour},
 		"past date":        {"Mon, 02 Jan 2006 14:00:00 GMT", nil, backoff},

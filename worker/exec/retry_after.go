@@ -2,13 +2,14 @@ package exec
 
 import (
 	"context"
-	"errors"
+	"math"
 	"math/rand/v2"
 	"net/http"
+	"regexp"
 	"strconv"
 	"time"
 
-	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -25,13 +26,13 @@ func honorRetryAfter(ctx context.Context, err error, header http.Header) error {
 	}
 	run := worker.Current(ctx).Run()
 	backoff := time.Duration(run.Spec.Retry.Delay(run.Failures+1, rand.Uint64()))
-	return &defaultRetryDelayError{err, max(wait, backoff)}
+	return &defaultRetryDelayError{err, workerbridge.RetryAfterServer(err, wait, backoff)}
 }
 
 // A defaultRetryDelayError sets a retry delay, unless the wrapped error specifies one.
 type defaultRetryDelayError struct {
-	err   error
-	delay time.Duration
+	err     error
+	delayed error // wraps err
 }
 
 func (e *defaultRetryDelayError) Error() string { return e.err.Error() }
@@ -39,15 +40,19 @@ func (e *defaultRetryDelayError) Error() string { return e.err.Error() }
 // Unwrap returns the original error, then a wrapper that adds the fallback retry delay.
 // The worker uses the first delay it finds, so a delay in the original error wins.
 func (e *defaultRetryDelayError) Unwrap() []error {
-	return []error{e.err, scheduler.RetryAfter(e.err, e.delay)}
+	return []error{e.err, e.delayed}
 }
+
+// decimalSeconds matches whole seconds, and the fractions that some services send.
+var decimalSeconds = regexp.MustCompile(`^\d+(\.\d+)?$`)
 
 // parseRetryAfter returns the Retry-After delay, capped at maxRetryAfter, or 0 if there
 // is none. To avoid clock skew, a date is measured from the Date header, if present.
 func parseRetryAfter(header http.Header, now time.Time) time.Duration {
 	text := header.Get("Retry-After")
-	if seconds, err := strconv.ParseUint(text, 10, 31); err == nil || errors.Is(err, strconv.ErrRange) {
-		return min(time.Duration(seconds)*time.Second, maxRetryAfter)
+	if decimalSeconds.MatchString(text) {
+		seconds, _ := strconv.ParseFloat(text, 64) // an overflow gives infinity
+		return time.Duration(math.Round(min(seconds, maxRetryAfter.Seconds()) * float64(time.Second)))
 	}
 
 	at, err := http.ParseTime(text)

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"maps"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -93,3 +94,14 @@ func base64Forms(secret string) (all []string) {
 }
 
 func (r *redactor) redact(s string) string { return r.replace.Replace(r.wrapped.redact(s)) }
+
+// redactHeader returns a copy of header without the secrets in its values.
+func (r *redactor) redactHeader(header http.Header) http.Header {
+	header = header.Clone()
+	for _, values := range header {
+		for i := range values {
+			values[i] = r.redact(values[i])
+		}
+	}
+	return header
+}
