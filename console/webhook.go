@@ -3,28 +3,37 @@ package console
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/alerting"
 	"github.com/escapement-go/scheduler/internal/health"
-	"github.com/escapement-go/scheduler/internal/notify"
+	"github.com/escapement-go/scheduler/internal/notify/webhook"
 	"github.com/escapement-go/scheduler/internal/sandbox"
 	"github.com/escapement-go/scheduler/internal/setting"
 )
 
 // A Webhook receives the console's alerts; see [WithWebhook].
 type Webhook struct {
-	// URL receives POST requests. It is never logged or stored.
+	// URL receives POST requests. It is never logged or stored. For PagerDuty, add the
+	// integration key as the query parameter routing_key, which is sent in the body.
 	URL string
 
-	// Slack formats messages for a Slack incoming webhook, and merges the alerts of
-	// a tripped circuit breaker into one. By default the body is a [Notification].
+	// Format is "json" (the default, whose body is a [Notification]), "slack",
+	// "alertmanager", "pagerduty", "feishu" or "dingtalk". See
+	// https://github.com/escapement-go/scheduler/blob/main/docs/reference/webhooks.md for each receiver.
+	Format string
+
+	// Slack is the same as the Format "slack".
 	Slack bool
+
+	// SigningKey, if set, signs each request. For Feishu and DingTalk, it is the bot's
+	// secret. Other formats follow the Standard Webhooks specification: the key is "whsec_"
+	// followed by 24 to 64 random bytes in base64. During a rotation, separate two such keys
+	// with a space. It is never logged or stored.
+	SigningKey string
 
 	// Source names the application or environment in each message.
 	Source string
@@ -74,8 +83,8 @@ type Notification struct {
 
 // WithWebhook returns a scheduler option that posts the alerts of the console's
 // overview page to a URL. Each alert is posted once when it opens and once when it
-// clears. Set the option on every node, once per URL. The console does not have to
-// be served.
+// clears; Alertmanager also gets the open ones every minute. Set the option on every
+// node, once per URL. The console does not have to be served.
 //
 // The leader sends the messages and replicates their status, so restarts and leader
 // changes neither lose nor repeat them. Failed requests are retried. A message
@@ -83,34 +92,41 @@ type Notification struct {
 // leader fails before recording it.
 //
 // A node that stops being ready, for example without a quorum, posts its own alert.
-// That alert cannot be persisted, so if the node restarts, no message clears it.
+// That alert cannot be persisted, so if the node restarts, no message clears it,
+// except in Alertmanager and PagerDuty.
 func WithWebhook(w Webhook) scheduler.Option {
-	u, err := url.Parse(w.URL)
-	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
-		name := setting.WebhookURL
-		if w.Slack {
-			name = setting.SlackWebhookURL
-		}
-		return internals.InvalidOption(setting.Errorf("%v must be an absolute http or https URL: %w", name, scheduler.ErrInvalid))
+	config := webhook.Config{URL: w.URL, Format: w.Format, SigningKey: w.SigningKey, Header: w.Header, URLSetting: setting.WebhookURL}
+	if w.Slack {
+		config.Format, config.URLSetting = cmp.Or(w.Format, webhook.Slack), setting.SlackWebhookURL
+	}
+	if w.Slack && config.Format != webhook.Slack {
+		return internals.InvalidOption(fmt.Errorf("WithWebhook: Slack cannot be combined with Format %q: %w", w.Format, scheduler.ErrInvalid))
+	}
+	endpoint, err := webhook.NewEndpoint(config, scheduler.ErrInvalid)
+	if err != nil {
+		return internals.InvalidOption(err)
 	}
 	if w.Delay < 0 {
 		return internals.InvalidOption(fmt.Errorf("WithWebhook: Delay must not be negative, got %v: %w", w.Delay, scheduler.ErrInvalid))
 	}
-	w.Header = w.Header.Clone()
 
-	return internals.Sandboxed(withNotifier(w), func(box *sandbox.Sandbox) scheduler.Option {
+	return internals.Sandboxed(withNotifier(w, endpoint), func(box *sandbox.Sandbox) scheduler.Option {
 		confined := w
-		confined.Transport = box.NotificationTransport("console.WithWebhook", u.Host, w.Transport)
-		return withNotifier(confined)
+		confined.Transport = box.NotificationTransport("console.WithWebhook", endpoint.Host, w.Transport)
+		return withNotifier(confined, endpoint)
 	})
 }
 
-func withNotifier(w Webhook) scheduler.Option {
+func withNotifier(w Webhook, endpoint *webhook.Endpoint) scheduler.Option {
 	return scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
 		n := &alerting.Notifier{
-			Scheduler: s, Workload: newWorkloadReader(s), ID: fmt.Sprintf("%.8x", sha256.Sum256([]byte(w.URL))), Failing: health.WebhookFailing,
-			NewSender: w.newSender, PlainText: w.Slack,
+			Scheduler: s, Workload: newWorkloadReader(s), ID: endpoint.ID, Failing: health.WebhookFailing,
+			PlainText: endpoint.ReadByPeople, KeepsState: endpoint.KeepsState,
 			Source: w.Source, ConsoleURL: w.ConsoleURL, Delay: cmp.Or(w.Delay, alerting.DefaultDelay), OmitOutput: w.OmitOutput,
+		}
+		n.NewSender = func() alerting.Sender { return newWebhookSender(endpoint, w.Transport) }
+		if endpoint.LosesState {
+			n.NewRefresher = func() alerting.Refresher { return newWebhookRefresher(endpoint, w.Transport) }
 		}
 		if w.Filter != nil {
 			n.Filter = func(a alerting.Alert) bool { return w.Filter(newNeed(&a)) }
@@ -120,13 +136,22 @@ func withNotifier(w Webhook) scheduler.Option {
 	})
 }
 
-func (w *Webhook) newSender() alerting.Sender {
-	sender := &notify.WebhookSender{URL: w.URL, Header: w.Header, Transport: w.Transport}
+func newWebhookSender(endpoint *webhook.Endpoint, transport http.RoundTripper) alerting.Sender {
+	sender := &webhook.Sender{Endpoint: endpoint, Transport: transport}
 	return func(ctx context.Context, _, key string, n *alerting.Notification) error {
-		msg := newNotification(n)
-		if w.Slack {
-			return sender.Post(ctx, key, msg.slackMessage())
+		msg := newWebhookMessage(n)
+		msg.Key = key
+		return sender.Send(ctx, msg)
+	}
+}
+
+func newWebhookRefresher(endpoint *webhook.Endpoint, transport http.RoundTripper) alerting.Refresher {
+	sender := &webhook.Sender{Endpoint: endpoint, Transport: transport}
+	return func(ctx context.Context, open []*alerting.Notification, allowed func(context.Context) error) error {
+		var messages []*webhook.Message
+		for _, n := range open {
+			messages = append(messages, newWebhookMessage(n))
 		}
-		return sender.Post(ctx, key, msg)
+		return sender.Refresh(ctx, messages, allowed)
 	}
 }

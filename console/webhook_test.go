@@ -188,7 +188,17 @@ func TestWebhook_KeepsAlertOfEarlierReleaseOpen(t *testing.T) {
 }
 
 func TestWithWebhook_RejectsInvalidConfig(t *testing.T) {
-	for _, hook := range []console.Webhook{{}, {URL: "hook.invalid/s3cret"}, {URL: "https://hook.invalid/s3cret\n"}, {URL: "https://hook.invalid", Delay: -1}} {
+	for _, hook := range []console.Webhook{
+		{},
+		{URL: "hook.invalid/s3cret"},
+		{URL: "https://hook.invalid/s3cret\n"},
+		{URL: "https://hook.invalid", Delay: -1},
+		{URL: "https://hook.invalid/s3cret", Format: "teams"},
+		{URL: "https://hook.invalid/s3cret", Format: "feishu", Slack: true},
+		{URL: "https://hook.invalid/s3cret", Format: "pagerduty"},
+		{URL: "https://hook.invalid", SigningKey: "s3cret"},
+		{URL: "https://hook.invalid", SigningKey: "whsec_s3cretAA"},
+	} {
 		if _, err := scheduler.New(console.WithWebhook(hook)); !errors.Is(err, scheduler.ErrInvalid) || strings.Contains(err.Error(), "s3cret") {
 			t.Errorf("URL %q: got %v, want ErrInvalid without the URL", hook.URL, err)
 		}

@@ -8,46 +8,49 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/alerting"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/notify/webhook"
 )
 
-// slackEscaper prevents names and errors from forming mentions or labeled links.
-var slackEscaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
-
-// slackMessage returns n as a Slack payload with markup disabled.
-func (n *Notification) slackMessage() map[string]any {
+// newWebhookMessage returns the contents of sent for a webhook of any format.
+func newWebhookMessage(sent *alerting.Notification) *webhook.Message {
+	n := newNotification(sent)
 	title := n.Alert.Title
 	if n.Source != "" {
 		title = n.Source + ": " + title
 	}
-	text := strings.TrimSpace("[" + strings.ToUpper(n.Status) + "] " + title + "\n" + n.body())
-	return map[string]any{"text": slackEscaper.Replace(text), "mrkdwn": false, "unfurl_links": false}
+	details, link, output := n.sections()
+	return &webhook.Message{
+		ID: n.ID, FiredAt: n.FiredAt, ResolvedAt: n.ResolvedAt, Labels: sent.Labels,
+		Title: alerting.Printable(title), Details: details, Link: link, Output: output, JSON: n,
+	}
 }
 
-// body returns everything but n's title as plain text. The output comes last and is
+// sections returns everything but n's title as plain text. The output comes last and is
 // indented, so that it cannot pass for another part of the message.
-func (n *Notification) body() string {
+func (n *Notification) sections() (details, link, output string) {
 	labeled := func(label, text string) string {
 		if text == "" {
 			return ""
 		}
 		return label + strings.ReplaceAll(text, "\n", "\n    ")
 	}
-	lines := []string{
-		labeled("Sites: ", n.Alert.siteList()), n.Alert.Text, n.Alert.Proof,
-		labeled("Command: ", n.Command), labeled("Description: ", n.Description), cmp.Or(n.RunURL, n.ConsoleURL),
-		labeled("\nEnd of the output:\n    ", n.Output),
-	}
+	details = printableLines(labeled("Sites: ", n.Alert.siteList()), n.Alert.Text, n.Alert.Proof, labeled("Command: ", n.Command), labeled("Description: ", n.Description))
+	return details, printableLines(cmp.Or(n.RunURL, n.ConsoleURL)), printableLines(labeled("\nEnd of the output:\n    ", n.Output))
+}
+
+// printableLines joins the lines that are not empty, and removes control characters.
+func printableLines(lines ...string) string {
 	return alerting.Printable(strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n"))
 }
 
-// mailBody returns [Notification.body] with the times that a chat would show automatically.
+// mailBody returns n as plain text, with the times that a chat would show automatically.
 func (n *Notification) mailBody() string {
 	const layout = "2006-01-02 15:04:05 MST"
 	head := n.Alert.Title + "\nTime: " + cmp.Or(n.Alert.Since, n.FiredAt).UTC().Format(layout)
 	if !n.ResolvedAt.IsZero() {
 		head = "Resolved at " + n.ResolvedAt.UTC().Format(layout) + ". The alert was:\n\n" + head
 	}
-	return alerting.Printable(head) + "\n\n" + n.body()
+	return alerting.Printable(head) + "\n\n" + printableLines(n.sections())
 }
 
 // siteList names the first sites of an alert that has several.

@@ -34,13 +34,15 @@ func NewEvaluator(s *scheduler.Scheduler, w Workload) *Evaluator {
 	return &Evaluator{sched: s, workload: w}
 }
 
+const readinessKey = "readiness"
+
 // observeReadiness reports a problem if this node is not ready, except during shutdown.
 func (e *Evaluator) observeReadiness(context.Context, *Input) (active notify.ActiveProblems[Alert], _ error) {
 	switch h := internals.Node(e.sched).LocalHealth(); {
 	case isShuttingDown(&h):
 		active.KeepOpen = func(string, Alert) bool { return true }
 	case !h.OK:
-		active.Problems = map[string]Alert{"readiness": newReadinessAlert(&h)}
+		active.Problems = map[string]Alert{readinessKey: newReadinessAlert(&h)}
 	}
 	return active, nil
 }

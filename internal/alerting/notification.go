@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/redact"
 )
 
@@ -22,6 +23,8 @@ type Notification struct {
 	RunURL     string
 
 	Command, Description, Output string // see [Notification.addRunDetails]
+
+	Labels []notify.Labels // only for a receiver that keeps state
 }
 
 // FirstKey returns the key of the first message about n's incident.

@@ -52,6 +52,11 @@ type Notifier struct {
 	Recipients func(context.Context, Alert) ([]string, error) // nil for a webhook
 	PlainText  bool                                           // people read the messages, not a program
 
+	// KeepsState gives incidents the labels that a receiver needs to track them.
+	// NewRefresher is set if that receiver may also lose them.
+	KeepsState   bool
+	NewRefresher func() Refresher
+
 	// These are as in console.Webhook.
 	Source, ConsoleURL string
 	Delay              time.Duration
@@ -71,6 +76,8 @@ type alertSource struct {
 	merger  *symptomMerger              // may be nil
 	observe func(context.Context, *Input) (notify.ActiveProblems[Alert], error)
 	urgent  func() map[string]Alert // alerts to send at once, by key; it is cheap; may be nil
+
+	identify func(string, *notify.Incident[Alert]) // see [notify.IncidentTracker]; may be nil
 
 	// tenure reports whether this node is responsible now, and whether it has been for
 	// long enough to judge all alerts.
@@ -95,7 +102,11 @@ func (n *Notifier) Run(ctx context.Context) {
 	if n.PlainText {
 		cluster.merger = &symptomMerger{incidents: cluster.store, recipients: n.Recipients, reported: make(map[string]time.Time)}
 	}
-	own := alertSource{store: notify.MemoryStore[Alert]{}, observe: evaluator.observeReadiness, tenure: func(context.Context) (_, _ bool) { return true, true }}
+	memory := notify.MemoryStore[Alert]{}
+	own := alertSource{store: memory, observe: evaluator.observeReadiness, tenure: func(context.Context) (_, _ bool) { return true, true }}
+	if n.KeepsState {
+		cluster.identify, own = n.addLabels, n.withLastingIdentity(own, memory)
+	}
 
 	var wg sync.WaitGroup
 	wg.Go(func() { n.watch(ctx, cluster) })
@@ -118,12 +129,15 @@ func (n *Notifier) watch(ctx context.Context, source alertSource) {
 	defer stop()
 
 	sender := n.NewSender()
-	tracker := &notify.IncidentTracker[Alert]{Store: source.store, Legacy: source.legacy, Delay: n.Delay, Recipients: n.Recipients}
+	tracker := &notify.IncidentTracker[Alert]{Store: source.store, Legacy: source.legacy, Delay: n.Delay, Recipients: n.Recipients, Identify: source.identify}
 	tracker.Send = func(ctx context.Context, incident notify.Incident[Alert]) error {
-		if responsible, _ := source.tenure(ctx); !responsible {
-			return fmt.Errorf("this node is no longer the leader, so %w", notify.ErrPaused)
+		if err := source.checkTenure(ctx); err != nil {
+			return err
 		}
 		return n.send(ctx, sender, incident)
+	}
+	if n.NewRefresher != nil {
+		tracker.Refresh = n.newRefresh(source.checkTenure)
 	}
 
 	var problems atomic.Pointer[[]health.Problem]
@@ -170,6 +184,14 @@ func (n *Notifier) watch(ctx context.Context, source alertSource) {
 	}
 }
 
+// checkTenure returns an error unless this node may send the alerts of s.
+func (s *alertSource) checkTenure(ctx context.Context) error {
+	if responsible, _ := s.tenure(ctx); !responsible {
+		return fmt.Errorf("this node is no longer the leader, so %w", notify.ErrPaused)
+	}
+	return nil
+}
+
 // pause returns how long a watcher that began at started should sleep.
 func (s *alertSource) pause(now, started, nextCheck time.Time) time.Duration {
 	if s.urgent != nil && now.Sub(started) < startupPeriod {
@@ -214,9 +236,21 @@ func (n *Notifier) describeFailures(failures []notify.Failure[Alert]) []health.P
 }
 
 func (n *Notifier) send(ctx context.Context, send Sender, incident notify.Incident[Alert]) error {
+	msg := n.newNotification(ctx, incident)
+	key := msg.FirstKey()
+	switch {
+	case !incident.Resolved.IsZero():
+		key = msg.ID + "-resolved"
+	case incident.Repeats > 0:
+		key += "-" + strconv.Itoa(incident.Repeats)
+	}
+	return send(ctx, incident.To, key, msg)
+}
+
+func (n *Notifier) newNotification(ctx context.Context, incident notify.Incident[Alert]) *Notification {
 	msg := &Notification{
 		ID: incident.ID, Status: "firing", Source: n.Source, ConsoleURL: n.ConsoleURL,
-		FiredAt: incident.Opened, ResolvedAt: incident.Resolved, Alert: incident.Problem,
+		FiredAt: incident.Opened, ResolvedAt: incident.Resolved, Alert: incident.Problem, Labels: incident.Labels,
 	}
 	msg.Alert.Proof = internals.Node(n.Scheduler).Commands().MaskOutput(msg.Alert.Values.Task, msg.Alert.Proof) // it may quote stderr
 	if n.OmitOutput {
@@ -228,15 +262,8 @@ func (n *Notifier) send(ctx context.Context, send Sender, incident notify.Incide
 	}
 	if !incident.Resolved.IsZero() {
 		msg.Status = "resolved"
-		return send(ctx, incident.To, msg.ID+"-resolved", msg)
-	}
-
-	if !n.OmitOutput {
+	} else if !n.OmitOutput {
 		msg.addRunDetails(ctx, n.Scheduler, n.Workload)
 	}
-	key := msg.FirstKey()
-	if incident.Repeats > 0 {
-		key += "-" + strconv.Itoa(incident.Repeats)
-	}
-	return send(ctx, incident.To, key, msg)
+	return msg
 }

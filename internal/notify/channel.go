@@ -2,8 +2,23 @@ package notify
 
 import (
 	"context"
+	"errors"
 	"log/slog"
+	"time"
 )
+
+var (
+	// ErrRejected means that the receiver objects to a message or to its credentials,
+	// so that repeating it is unlikely to help.
+	ErrRejected = errors.New("rejected the message")
+
+	// ErrPaused means that no message may be sent now. Any other error may concern
+	// only one message, because firewalls judge each by its content.
+	ErrPaused = errors.New("sending is paused")
+)
+
+// RequestTimeout limits each request to a receiver.
+const RequestTimeout = 10 * time.Second
 
 // A Message is a notification as plain text. Its text may come from users and jobs.
 type Message struct {

@@ -47,7 +47,7 @@ func (t *IncidentTracker[T]) Deliver(ctx context.Context) error {
 		return err
 	}
 
-	var failed error
+	failed := t.refresh(ctx, pending)
 	started := timeskip.From(ctx).Now()
 	for _, r := range pending {
 		if timeskip.From(ctx).Since(started) >= deliveryBudget {
@@ -76,7 +76,9 @@ func (t *IncidentTracker[T]) Deliver(ctx context.Context) error {
 
 // Failures returns the failed deliveries that will be retried, newest first.
 func (t *IncidentTracker[T]) Failures() []Failure[T] {
-	return slices.SortedFunc(maps.Values(t.failures), func(a, b Failure[T]) int { return b.At.Compare(a.At) })
+	failures := slices.AppendSeq(slices.Clone(t.refreshFailures), maps.Values(t.failures))
+	slices.SortStableFunc(failures, func(a, b Failure[T]) int { return b.At.Compare(a.At) })
+	return failures
 }
 
 // loadPending returns the incidents that have a notification to send, in the order of

@@ -3,7 +3,9 @@ package notify_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -11,6 +13,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/notify"
+	"github.com/escapement-go/scheduler/internal/notify/webhook"
 	"github.com/escapement-go/scheduler/internal/test/testmain"
 )
 
@@ -116,6 +119,77 @@ func TestTracker_RejectedIncidentDoesNotHideRecurrence(t *testing.T) {
 	})
 }
 
+func TestTracker_RefreshesEachMinuteAndBeforeResolution(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var sent []string
+		var refreshErr error
+		tracker := notify.IncidentTracker[string]{Store: notify.MemoryStore[string]{}}
+		tracker.Send = func(_ context.Context, i notify.Incident[string]) error {
+			sent = append(sent, map[bool]string{true: "+", false: "-"}[i.Resolved.IsZero()]+i.Problem)
+			return nil
+		}
+		tracker.Refresh = func(_ context.Context, open []notify.Incident[string]) error {
+			for _, i := range open {
+				sent = append(sent, "="+i.Problem)
+			}
+			return refreshErr
+		}
+
+		for i, step := range []struct {
+			after    time.Duration
+			problems string
+			fails    bool
+			want     string
+		}{
+			{0, "a", false, "+a"},
+			{50 * time.Second, "a", false, ""},
+			{10 * time.Second, "ab", false, "=a +b"},
+			{time.Second, "a", false, "=a -b"},
+			{time.Minute, "a", true, "=a"},
+			{time.Second, "a", false, "=a"},
+			{time.Second, "", false, "-a"},
+		} {
+			time.Sleep(step.after)
+			sent, refreshErr = nil, map[bool]error{true: errors.New("down")}[step.fails]
+			problems := make(map[string]string)
+			for _, name := range step.problems {
+				problems[string(name)] = string(name)
+			}
+			err := errors.Join(tracker.Observe(t.Context(), notify.ActiveProblems[string]{Problems: problems}), tracker.Deliver(t.Context()))
+			if got := strings.Join(sent, " "); got != step.want || (err != nil) != step.fails || (len(tracker.Failures()) > 0) != step.fails {
+				t.Errorf("step %d: got %q, %v and failures %v, want %q", i, got, err, tracker.Failures(), step.want)
+			}
+		}
+	})
+}
+
+func TestTracker_KeepsLabelsWhenIncidentEscalates(t *testing.T) {
+	var got []string
+	tracker := notify.IncidentTracker[string]{Store: notify.MemoryStore[string]{}}
+	tracker.Identify = func(_ string, i *notify.Incident[string]) {
+		severity, site, _ := strings.Cut(i.Problem, " ")
+		i.Labels = webhook.AddLabels(i.Labels, notify.Labels{"severity": severity, "site": site})
+	}
+	tracker.Send = func(_ context.Context, i notify.Incident[string]) error {
+		got = append(got, strings.NewReplacer("map", "", "severity:", "").Replace(fmt.Sprint(i.Labels)))
+		return nil
+	}
+	for _, problem := range []string{"warning oslo", "critical oslo", "warning oslo", "critical rome", "critical bern", ""} {
+		active := notify.ActiveProblems[string]{Repeat: func(_, _ string, _ time.Duration) bool { return true }}
+		if problem != "" {
+			active.Problems = map[string]string{"key": problem}
+		}
+		if err := errors.Join(tracker.Observe(t.Context(), active), tracker.Deliver(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	const two, three = "[[warning site:oslo] [critical site:oslo]]", "[[warning site:oslo] [critical site:oslo] [critical]]"
+	if want := []string{"[[warning site:oslo]]", two, two, three, three, three}; !slices.Equal(got, want) {
+		t.Errorf("got labels %q, want %q", got, want)
+	}
+}
+
 // scriptedTransport returns its responses in order, and then errors.
 type scriptedTransport []*http.Response
 
@@ -129,13 +203,13 @@ func (s *scriptedTransport) RoundTrip(*http.Request) (res *http.Response, err er
 
 func TestSender_HandlesFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		sender := notify.WebhookSender{URL: "https://hook.invalid/secret", Transport: &scriptedTransport{
+		sender := webhook.Sender{Endpoint: newEndpoint(t, webhook.Config{URL: "https://hook.invalid/secret"}), Transport: &scriptedTransport{
 			{StatusCode: http.StatusFound, Header: http.Header{"Location": {"/login"}}},
 			{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {"60"}}},
 			{StatusCode: http.StatusNoContent},
 		}}
 		for _, step := range []string{"redirect", "rate limit", "during Retry-After", "success", "network error"} {
-			err := sender.Post(t.Context(), "key", nil)
+			err := sender.Send(t.Context(), &webhook.Message{Key: "key"})
 			if (err == nil) != (step == "success") || err != nil && strings.Contains(err.Error(), "secret") {
 				t.Errorf("%s: got %v", step, err)
 			}
@@ -153,7 +227,7 @@ func TestTracker_UndeliverableIncidentsBlockNoOthersAndExpire(t *testing.T) {
 	for status, expiry := range map[int]time.Duration{403: time.Hour, 409: time.Hour, 302: 24 * time.Hour, 500: 24 * time.Hour, 0: 24 * time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			delivered := 0
-			sender := notify.WebhookSender{URL: "https://hook.invalid/", Transport: transportFunc(func(r *http.Request) (*http.Response, error) {
+			sender := webhook.Sender{Endpoint: newEndpoint(t, webhook.Config{URL: "https://hook.invalid/"}), Transport: transportFunc(func(r *http.Request) (*http.Response, error) {
 				switch {
 				case r.Header.Get("Idempotency-Key") == "good":
 					delivered++
@@ -166,7 +240,7 @@ func TestTracker_UndeliverableIncidentsBlockNoOthersAndExpire(t *testing.T) {
 			})}
 			store := notify.MemoryStore[string]{}
 			tracker := notify.IncidentTracker[string]{Store: store, Send: func(ctx context.Context, i notify.Incident[string]) error {
-				return sender.Post(ctx, i.Problem, nil)
+				return sender.Send(ctx, &webhook.Message{Key: i.Problem})
 			}}
 			rounds := func(n int, problems map[string]string) {
 				for range n {

@@ -1,6 +1,5 @@
 // Package notify turns periodic observations of problems into one notification
-// when a problem opens and one when it clears, and posts them to a webhook or
-// passes them to package mail.
+// when a problem opens and one when it clears. Packages webhook and mail send them.
 package notify
 
 import (
@@ -31,11 +30,18 @@ type Incident[T any] struct {
 	// Repeats counts how often the incident was opened again; see [ActiveProblems].
 	Repeats int `json:"repeats,omitzero"`
 
+	// Labels identify the incident to a receiver that keeps its state. They are stored
+	// because its resolution must name them, even if Problem or the program has changed.
+	Labels []Labels `json:"labels,omitzero"`
+
 	// Senders counts the trackers that have begun to send the pending notification, the
 	// last of them at SendingSince; see [Incident.awaitsEarlierSender].
 	Senders      int       `json:"senders,omitzero"`
 	SendingSince time.Time `json:"sending_since,omitzero"`
 }
+
+// Labels are the names and values by which a receiver routes an alert.
+type Labels map[string]string
 
 // An IncidentStore holds incidents by problem key. [records.Space] implements it.
 type IncidentStore[T any] interface {
@@ -82,13 +88,26 @@ type IncidentTracker[T any] struct {
 	// Legacy, if set, is the store of a tracker without Recipients, whose incidents t takes over.
 	Legacy IncidentStore[T]
 
+	// Identify, if set, is called before an incident is stored with a new or changed
+	// Problem. It may add Labels, and replace the ID of a new incident.
+	Identify func(key string, incident *Incident[T])
+
+	// Refresh, if set, sends the open incidents again, for a receiver that may lose them.
+	Refresh func(context.Context, []Incident[T]) error
+
+	refreshed       time.Time // the last success of Refresh
+	refreshFailures []Failure[T]
+
 	changedSince map[string]time.Time  // by key: when a problem appeared or disappeared, until Delay has passed
 	failures     map[string]Failure[T] // by record key
 }
 
 // Reset restarts the measurement of how long each problem has been present or absent.
 // It also forgets failed deliveries. Call it after a gap in the calls to Observe.
-func (t *IncidentTracker[T]) Reset() { t.changedSince, t.failures = nil, nil }
+func (t *IncidentTracker[T]) Reset() {
+	t.changedSince, t.failures = nil, nil
+	t.refreshed, t.refreshFailures = time.Time{}, nil
+}
 
 // Observe opens an incident for each problem that has lasted for t.Delay, and
 // resolves those whose problem has been absent that long.
@@ -118,7 +137,8 @@ func (t *IncidentTracker[T]) Observe(ctx context.Context, active ActiveProblems[
 		key, _ := splitKey(r.Key)
 		current, present := active.Problems[key]
 		if i := &r.Value; present && active.Repeat != nil && i.Announced && i.Resolved.IsZero() && active.Repeat(i.Problem, current, now.Sub(i.Opened)) {
-			if _, err := t.Store.Put(ctx, r.Key, Incident[T]{ID: i.ID, Problem: current, Opened: now.UTC(), Repeats: i.Repeats + 1}, r.Version); err != nil {
+			repeated := Incident[T]{ID: i.ID, Problem: current, Opened: now.UTC(), Repeats: i.Repeats + 1, Labels: i.Labels}
+			if _, err := t.Store.Put(ctx, r.Key, t.identified(key, repeated), r.Version); err != nil {
 				return err
 			}
 		}
@@ -173,11 +193,18 @@ func (t *IncidentTracker[T]) create(ctx context.Context, stored recordIndex, key
 			continue
 		}
 		stored.add(recordKey)
-		if _, err := t.Store.Put(ctx, recordKey, incident, 0); err != nil {
+		if _, err := t.Store.Put(ctx, recordKey, t.identified(key, incident), 0); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (t *IncidentTracker[T]) identified(key string, incident Incident[T]) Incident[T] {
+	if t.Identify != nil {
+		t.Identify(key, &incident)
+	}
+	return incident
 }
 
 // A recordIndex lists the stored incidents.

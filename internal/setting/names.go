@@ -18,8 +18,10 @@ var (
 	BackupKeep     = Name{"backups: keep", "BACKUP_KEEP"}
 	BackupKeys     = Name{"WithBackupKeys", "BACKUP_KEYS"}
 
-	WebhookURL      = Name{"WithWebhook: URL", "WEBHOOK_URL"}
-	SlackWebhookURL = Name{"WithWebhook: URL", "SLACK_WEBHOOK_URL"}
+	WebhookURL        = Name{"WithWebhook: URL", "WEBHOOK_URL"}
+	SlackWebhookURL   = Name{"WithWebhook: URL", "SLACK_WEBHOOK_URL"}
+	WebhookFormat     = Name{"WithWebhook: Format", "WEBHOOK_FORMAT"}
+	WebhookSigningKey = Name{"WithWebhook: SigningKey", "WEBHOOK_SIGNING_KEY"}
 
 	Hub = Name{"remote.WithHub", "HUB"}
 )

@@ -204,9 +204,10 @@ var Escapement = ImportPolicy{
 		{Path: "ai/bench/...", May: []string{".", "ai"}},
 		{Path: "internal/notify", May: []string{"records"}},
 		{Path: "internal/notify/mail", May: []string{"internal/notify"}},
+		{Path: "internal/notify/webhook", May: []string{"internal/notify"}},
 		{Path: "internal/taskinfo", May: []string{"store"}},
-		{Path: "internal/alerting", May: []string{".", "records", "store", "internal/bridge", "internal/dispatch", "internal/node", "internal/node/failing", "internal/node/replica", "internal/notify", "internal/site/sitestatus", "internal/storebridge/..."}},
-		{Path: "console", May: []string{"internal/alerting", "internal/runchange", "internal/dispatch", "internal/memlimit", "internal/storebridge/...", "internal/lintgroup", "internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr"}},
+		{Path: "internal/alerting", May: []string{"internal/notify/webhook", ".", "records", "store", "internal/bridge", "internal/dispatch", "internal/node", "internal/node/failing", "internal/node/replica", "internal/notify", "internal/site/sitestatus", "internal/storebridge/..."}},
+		{Path: "console", May: []string{"internal/alerting", "internal/notify/webhook", "internal/runchange", "internal/dispatch", "internal/memlimit", "internal/storebridge/...", "internal/lintgroup", "internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/stackdump", "worker", "internal/node", "internal/workerbridge", "internal/bridge", "internal/node/workflowops", "internal/schedule/reconcile", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{
