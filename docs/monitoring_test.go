@@ -10,7 +10,7 @@ import (
 
 func TestMonitoring_WebhookSnippetIsValid(t *testing.T) {
 	t.Setenv("SLACK_WEBHOOK_URL", "https://hook.invalid/") // never contacted: the scheduler is not started
-	notify := console.WithWebhook(console.Webhook{URL: os.Getenv("SLACK_WEBHOOK_URL"), Slack: true, Source: "shop"})
+	notify := console.WithWebhook(console.Webhook{URL: os.Getenv("SLACK_WEBHOOK_URL"), Format: "slack", Source: "shop"})
 	if _, err := scheduler.New(notify); err != nil {
 		t.Error(err)
 	}

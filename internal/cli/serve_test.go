@@ -149,6 +149,9 @@ func TestServe_ErrorsNameFlags(t *testing.T) {
 		{"ESCAPEMENT_BACKUP_KEYS=x", "", "Error: ESCAPEMENT_BACKUP_KEYS: "},
 		{"ESCAPEMENT_BACKUP_KEYS=x", "--check b", "Error: ESCAPEMENT_BACKUP_KEYS: "},
 		{"WEBHOOK_URL=x", "", "Error: WEBHOOK_URL must be"},
+		{"WEBHOOK_URL=https://hook.invalid", "--webhook-format teams", "Error: --webhook-format must be one of alertmanager, dingtalk,"},
+		{"WEBHOOK_URL=https://hook.invalid", "--webhook-format pagerduty", "Error: WEBHOOK_URL must end in ?routing_key="},
+		{"ESCAPEMENT_WEBHOOK_SIGNING_KEY=x", "", "ESCAPEMENT_WEBHOOK_SIGNING_KEY requires WEBHOOK_URL"},
 		{"SLACK_WEBHOOK_URL=x", "", "Error: SLACK_WEBHOOK_URL must be"},
 		{"WORKER_TOKEN=x", "--hub 127.0.0.1:0 --site \x01", "Error: --hub: site name (--site"},
 	} {

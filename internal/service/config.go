@@ -149,12 +149,7 @@ func LoadConfig(env *Env) (*Config, error) {
 	}
 
 	cfg.ConsoleURL = cmp.Or(env.Get("CONSOLE_URL"), guessConsoleURL(cfg.HTTPAddr))
-	omitOutput := env.flag("WEBHOOK_OMIT_OUTPUT")
-	for name, slack := range map[string]bool{"WEBHOOK_URL": false, "SLACK_WEBHOOK_URL": true} {
-		if url := env.Get(name); url != "" {
-			cfg.webhooks = append(cfg.webhooks, console.Webhook{URL: url, Slack: slack, ConsoleURL: cfg.ConsoleURL, OmitOutput: omitOutput})
-		}
-	}
+	cfg.webhooks = loadWebhooks(env, cfg.ConsoleURL)
 
 	switch {
 	case mode != "node" && mode != "worker":

@@ -50,7 +50,7 @@ func TestLoadConfig_VariablesAreDocumented(t *testing.T) {
 }
 
 func TestVariables_ListEverythingButCredentials(t *testing.T) {
-	credential := regexp.MustCompile(`PASSWORD|TOKEN|SECRET|WEBHOOK_URL|KEYS$`)
+	credential := regexp.MustCompile(`PASSWORD|TOKEN|SECRET|WEBHOOK_URL|HEADER|SIGNING_KEY|KEYS$`)
 	_, err := load(func(name string) string {
 		name = strings.TrimPrefix(name, Prefix)
 		if listed := slices.ContainsFunc(Variables, func(v Variable) bool { return v.Name == name }); listed == credential.MatchString(name) {
@@ -132,6 +132,30 @@ func TestLoadConfig_OmitOutputNeedsPrefix(t *testing.T) {
 		}
 		if got := cfg.webhooks[0].OmitOutput; got != want {
 			t.Errorf("%s: got %t, want %t", name, got, want)
+		}
+	}
+}
+
+func TestLoadConfig_WebhookCredentialsAreNotForSlack(t *testing.T) {
+	vars := map[string]string{
+		"WEBHOOK_URL": "https://hook.invalid", "SLACK_WEBHOOK_URL": "https://slack.invalid", "ESCAPEMENT_WEBHOOK_FORMAT": "feishu",
+		"ESCAPEMENT_WEBHOOK_SIGNING_KEY": "s3cret\n", "ESCAPEMENT_WEBHOOK_HEADER": "authorization: Basic a:b, c\r\nX-Scope-OrgID:shop\n",
+	}
+	cfg, err := load(func(name string) string { return vars[name] })
+	if err != nil {
+		t.Fatal(err)
+	}
+	if h := cfg.webhooks[0]; h.Format != "feishu" || h.SigningKey != "s3cret" || h.Header.Get("Authorization") != "Basic a:b, c" || h.Header.Get("X-Scope-OrgID") != "shop" {
+		t.Errorf("got %+v, want the format, the key and both headers", h)
+	}
+	if h := cfg.webhooks[1]; !h.Slack || h.Format != "" || h.SigningKey != "" || len(h.Header) > 0 {
+		t.Errorf("got %+v, want Slack without the other webhook's settings", h)
+	}
+
+	for _, header := range []string{"Bearer s3cret", "Bearer s3cret: x", "s3cret:", "X: s3cret\x00"} {
+		vars["ESCAPEMENT_WEBHOOK_HEADER"] = header
+		if _, err := load(func(name string) string { return vars[name] }); err == nil || strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("header %q: got %v, want an error without the value", header, err)
 		}
 	}
 }
