@@ -111,8 +111,8 @@ test-ai: ## run the short and the long tests of the ai module
 	$(GO) -C ai test -run . ./...
 
 .PHONY: thorough
-thorough: ## run all tests with all their rounds and a real disk, except those of sim-fixed, sites-check, order-check, mail-check and limits-check
-	ESCAPEMENT_THOROUGH=1 $(GO) test -timeout 30m -skip '^TestLong(Sim|SiteProcesses|Postfix|LargestRequest|GoroutinePatterns)_' ./...
+thorough: ## run all tests with all their rounds and a real disk, except those of sim-fixed, sites-check, order-check, alerts-check, mail-check and limits-check
+	ESCAPEMENT_THOROUGH=1 $(GO) test -timeout 30m -skip '^TestLong(Sim|SiteProcesses|Alertmanager|Postfix|LargestRequest|GoroutinePatterns)_' ./...
 
 .PHONY: thorough-ai
 thorough-ai: ## like thorough, for the ai module
@@ -435,8 +435,9 @@ actions-check: ## validate the GitHub workflows (needs actionlint)
 # Deployment files (docs/deployment.md)
 
 .PHONY: alerts-check
-alerts-check: ## test the Prometheus alerting rules (needs promtool)
+alerts-check: ## test the Prometheus alerting rules, and alerts with a private Alertmanager on loopback (needs promtool and prometheus-alertmanager)
 	promtool test rules deploy/monitoring/rules_test.yaml
+	ESCAPEMENT_THOROUGH=1 $(GO) test -count 1 -timeout 25m -run '^TestLongAlertmanager_' ./console
 
 .PHONY: order-check
 order-check: ## replay each pattern of goroutines in 1,000 workflows on one CPU, and check their payments
