@@ -149,7 +149,11 @@ def limit_cpu(site: Installation) -> None:
 
 def apply_commands(site: Installation, *extra: str) -> None:
     """Switches to "escapement serve", with the workload's task and the given ones."""
-    commands = ["{task: echo, shell: ':'}", "{task: hello, shell: ':'}", *extra]
+    commands = [
+        "{task: echo, shell: ':', timeout: 1m}",
+        "{task: hello, shell: ':', timeout: 1m}",
+        *extra,
+    ]
     text = "commands:\n" + "".join(f"  - {command}\n" for command in commands)
     (site.directory / site.manifests / "serve/jobs/commands.conf").write_text(text)
     site.base = "serve"
@@ -165,7 +169,7 @@ def switch_to_serve(site: Installation) -> None:
 def edit_commands(site: Installation) -> None:
     switch_to_serve(site)
     before = identities(site) + identities(site, "worker")
-    apply_commands(site, "{task: added, shell: ':'}")
+    apply_commands(site, "{task: added, shell: ':', timeout: 1m}")
     wait_for("the reload", lambda: site.api("runs", {"task": "added"}))
     wait_for("the new command", lambda: site.api("runs?task=added&state=succeeded")["runs"])
     assert identities(site) + identities(site, "worker") == before, "an edit restarted a pod"
