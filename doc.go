@@ -4,9 +4,10 @@
 //
 // Declare tasks, register their handlers and run the scheduler:
 //
-//	var SendEmail = scheduler.NewTask[Email, string]("email.send")
+//	var SendEmail = scheduler.NewTask[Email, string]("email.send", scheduler.Timeout(time.Minute))
 //
 //	s, err := scheduler.New(
+//		scheduler.WithEdition(2027),
 //		scheduler.WithDataDir("data"),
 //		scheduler.WithHandler(SendEmail, send),
 //		scheduler.WithCron("clean-up", "0 3 * * *", cleanUp),

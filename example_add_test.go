@@ -4,11 +4,12 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 )
 
-var sendReminder = scheduler.NewJob[string]("reminder.send")
+var sendReminder = scheduler.NewJob[string]("reminder.send", scheduler.Timeout(time.Minute))
 
 // reminders both enqueues a task and handles it.
 type reminders struct{ jobs scheduler.Client }
@@ -23,7 +24,7 @@ func (r *reminders) send(_ context.Context, to string) error {
 }
 
 func ExampleScheduler_Add() {
-	s, err := scheduler.New()
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir())
 	if err != nil {
 		log.Fatal(err)
 	}

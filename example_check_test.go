@@ -22,8 +22,8 @@ func ExampleCheck() {
 
 	// The deployed release leaves a run pending.
 	type Bill struct{ Cents int }
-	bill := scheduler.NewJob[Bill]("bill")
-	s, err := scheduler.New(scheduler.WithDataDir(dir), scheduler.WithFunc(bill, func(context.Context, Bill) error { return nil }))
+	bill := scheduler.NewJob[Bill]("bill", scheduler.Timeout(time.Minute))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithDataDir(dir), scheduler.WithFunc(bill, func(context.Context, Bill) error { return nil }))
 	if err == nil {
 		err = s.Start(ctx)
 	}
@@ -38,7 +38,7 @@ func ExampleCheck() {
 
 	// The next one renames the field.
 	type NewBill struct{ AmountCents int }
-	found, err := scheduler.Check(ctx, dir, scheduler.WithFunc(scheduler.NewJob[NewBill]("bill"), func(context.Context, NewBill) error { return nil }))
+	found, err := scheduler.Check(ctx, dir, scheduler.WithFunc(scheduler.NewJob[NewBill]("bill", scheduler.Timeout(time.Minute)), func(context.Context, NewBill) error { return nil }))
 	for _, f := range found {
 		fmt.Println(f.Count, f.Kind+":", f.Cause)
 	}
@@ -50,9 +50,9 @@ func ExampleCheck() {
 
 // This build has dropped a field on purpose. Other programs handle the backup's other tasks.
 func ExampleScheduler_Check() {
-	s, err := scheduler.New(scheduler.WithTasks("summary", "collect"))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithTasks("summary", "collect"))
 	if err == nil {
-		err = s.Add(scheduler.WithFunc(scheduler.NewJob[struct{}]("fee"), func(context.Context, struct{}) error { return nil }))
+		err = s.Add(scheduler.WithFunc(scheduler.NewJob[struct{}]("fee", scheduler.Timeout(time.Minute)), func(context.Context, struct{}) error { return nil }))
 	}
 	if err != nil {
 		log.Fatal(err)
@@ -74,9 +74,11 @@ func ExampleWithStrictInputs() {
 
 	ctx := context.Background()
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithStrictInputs(),
 		scheduler.WithLogger(slog.New(slog.DiscardHandler)),
-		scheduler.WithFunc(scheduler.NewJob[bill]("bill"), func(_ context.Context, b bill) error {
+		scheduler.WithFunc(scheduler.NewJob[bill]("bill", scheduler.Timeout(time.Minute)), func(_ context.Context, b bill) error {
 			fmt.Println("charged", b.AmountCents)
 			return nil
 		}),
@@ -107,7 +109,7 @@ func ExampleWithStrictValues() {
 	}
 
 	ctx := context.Background()
-	s, err := scheduler.New(scheduler.WithStrictValues(), scheduler.WithTasks("refund"), scheduler.WithLogger(slog.New(slog.DiscardHandler)))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithStrictValues(), scheduler.WithTasks("refund"), scheduler.WithLogger(slog.New(slog.DiscardHandler)))
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -123,7 +125,7 @@ func ExampleWithStrictValues() {
 
 func ExampleScheduler_Lint_file() {
 	// Lint works without starting the scheduler, so it can run in a unit test.
-	s, err := scheduler.New(scheduler.WithHandler(SendEmail, send))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithHandler(SendEmail, send))
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -15,6 +15,7 @@ import (
 // Each of three machines runs this program with its own ID and address.
 func ExampleWithCluster() {
 	_, err := scheduler.New(
+		scheduler.WithEdition(2027),
 		scheduler.WithDataDir("data"),
 		scheduler.WithCluster(cluster.Config{
 			ID: "a", Bind: ":7400", Advertise: "a.internal:7400",
@@ -36,6 +37,7 @@ func ExampleScheduler_Nodes() {
 	}
 	defer os.RemoveAll(dir)
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
 		scheduler.WithDataDir(dir),
 		scheduler.WithCluster(cluster.Config{ID: "a", Bind: "127.0.0.1:0", Secret: "the same on all nodes: openssl rand -hex 32"}),
 	)
@@ -62,7 +64,7 @@ func ExampleScheduler_Nodes() {
 
 // Linearizable queries observe writes acknowledged by any node.
 func ExampleLinearizable() {
-	s, err := scheduler.New()
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir())
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -78,7 +80,7 @@ func ExampleLinearizable() {
 
 // A report can tolerate slightly stale data, which avoids delaying runs.
 func ExampleRelaxed() {
-	s, err := scheduler.New()
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir())
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -93,7 +95,7 @@ func ExampleRelaxed() {
 }
 
 func ExampleScheduler_ReadinessHandler() {
-	s, err := scheduler.New()
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir())
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 )
@@ -47,11 +48,13 @@ func (c *Customers) Decode(_ context.Context, _ scheduler.Run, data []byte) ([]b
 }
 
 func ExampleWithCodec() {
-	Pay := scheduler.NewTask[int, string]("pay")
+	Pay := scheduler.NewTask[int, string]("pay", scheduler.Timeout(time.Minute))
 	customers := new(Customers)
 	customers.Add("ann")
 	customers.Add("bob")
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithCodec(customers),
 		scheduler.WithHandler(Pay, func(_ context.Context, salary int) (string, error) { return fmt.Sprint("paid ", salary), nil }),
 		scheduler.WithLogger(slog.New(slog.DiscardHandler)), // a run will fail

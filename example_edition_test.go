@@ -21,7 +21,7 @@ func ExampleWithEdition() {
 	}
 	defer os.RemoveAll(dir)
 
-	// It sets no Attempts. Without the edition, it would fail after 25.
+	// It sets no Attempts.
 	fulfill := scheduler.NewTask[string, string]("fulfill",
 		scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Max: time.Millisecond}))
 	failures := 0

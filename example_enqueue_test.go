@@ -15,7 +15,7 @@ import (
 
 func ExampleDebounce() {
 	ctx := context.Background()
-	reindex := scheduler.NewTask[string, string]("reindex", scheduler.DebounceMaxDelay(10*time.Minute))
+	reindex := scheduler.NewTask[string, string]("reindex", scheduler.Timeout(time.Minute), scheduler.DebounceMaxDelay(10*time.Minute))
 	s := begin(scheduler.WithHandler(reindex, func(_ context.Context, text string) (string, error) {
 		return "indexed " + text, nil
 	}))
@@ -79,7 +79,7 @@ func ExampleScheduler_EnqueueEach() {
 
 func ExampleUniquePerTenant() {
 	ctx := context.Background()
-	invoice := scheduler.NewJob[int]("invoice.send", scheduler.UniquePerTenant())
+	invoice := scheduler.NewJob[int]("invoice.send", scheduler.Timeout(time.Minute), scheduler.UniquePerTenant())
 	s := begin(scheduler.WithTasks(invoice.Name()))
 	defer s.Shutdown(ctx)
 
@@ -95,7 +95,7 @@ func ExampleUniquePerTenant() {
 
 func ExampleAtMostOnce() {
 	ctx := context.Background()
-	transfer := scheduler.NewJob[int]("bank.transfer", scheduler.AtMostOnce())
+	transfer := scheduler.NewJob[int]("bank.transfer", scheduler.Timeout(time.Minute), scheduler.AtMostOnce())
 	s := begin(scheduler.WithFunc(transfer, func(_ context.Context, cents int) error {
 		fmt.Println("sending", cents)
 		return errors.New("connection reset")
@@ -148,7 +148,7 @@ func ExampleTask_EnqueueMany() {
 
 func ExampleScheduler_EnqueueMany() {
 	ctx := context.Background()
-	count := scheduler.NewJob[int]("count")
+	count := scheduler.NewJob[int]("count", scheduler.Timeout(time.Minute))
 	s := begin(scheduler.WithHandler(SendEmail, send), scheduler.WithTasks(count.Name()))
 	defer s.Shutdown(ctx)
 	ids, err := s.EnqueueMany(ctx, []scheduler.Call{ // a batch can mix tasks
@@ -340,7 +340,7 @@ func ExampleStartWithin() {
 
 func ExampleExclusive() {
 	// A printer cannot check fencing tokens, so attempts must not overlap.
-	printing := scheduler.NewJob[string]("print", scheduler.Exclusive())
+	printing := scheduler.NewJob[string]("print", scheduler.Timeout(time.Minute), scheduler.Exclusive())
 	s := begin(scheduler.WithFunc(printing, func(_ context.Context, page string) error {
 		fmt.Println("prints", page)
 		return nil
@@ -389,7 +389,7 @@ func ExampleTimeout() {
 
 func ExampleRetry() {
 	ctx := context.Background()
-	fetch := scheduler.NewTask[string, int]("fetch", scheduler.Retry(scheduler.Backoff{
+	fetch := scheduler.NewTask[string, int]("fetch", scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{
 		Initial: time.Millisecond, Max: 10 * time.Millisecond, Attempts: 3,
 	}))
 	s := begin(scheduler.WithHandler(fetch, func(ctx context.Context, url string) (int, error) {
@@ -486,7 +486,7 @@ func ExampleRun_panicked() {
 
 func ExampleExecution_Client() {
 	ctx := context.Background()
-	welcome := scheduler.NewJob[string]("welcome")
+	welcome := scheduler.NewJob[string]("welcome", scheduler.Timeout(time.Minute))
 	s := begin(scheduler.WithHandler(SendEmail, send), scheduler.WithFunc(welcome, func(ctx context.Context, to string) error {
 		_, err := SendEmail.Enqueue(ctx, scheduler.Current(ctx).Client(), Email{To: to}, scheduler.In(24*time.Hour))
 		return err
@@ -505,7 +505,7 @@ func ExampleExecution_Client() {
 func ExampleCurrent() {
 	ctx := context.Background()
 	type state struct{ Done int }
-	imports := scheduler.NewTask[int, int]("import", scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Attempts: 2}))
+	imports := scheduler.NewTask[int, int]("import", scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Attempts: 2}))
 	s := begin(scheduler.WithHandler(imports, func(ctx context.Context, rows int) (int, error) {
 		x := scheduler.Current(ctx)
 		var at state
@@ -535,7 +535,7 @@ func ExampleCurrent() {
 
 func ExampleFuture_Wait_inHandler() {
 	ctx := context.Background()
-	report := scheduler.NewTask[string, string]("report")
+	report := scheduler.NewTask[string, string]("report", scheduler.Timeout(time.Minute))
 	s := begin(scheduler.WithConcurrency(1), scheduler.WithHandler(SendEmail, send),
 		scheduler.WithHandler(report, func(ctx context.Context, to string) (string, error) {
 			f, err := SendEmail.Enqueue(ctx, scheduler.Current(ctx).Client(), Email{To: to})
@@ -555,8 +555,8 @@ func ExampleFuture_Wait_inHandler() {
 
 // The caller's baggage, like its trace, reaches the steps of a workflow.
 func ExampleSharedTrace() {
-	order := scheduler.NewTask[int, string]("order", scheduler.SharedTrace())
-	charge := scheduler.NewTask[int, string]("charge")
+	order := scheduler.NewTask[int, string]("order", scheduler.Timeout(time.Minute), scheduler.SharedTrace())
+	charge := scheduler.NewTask[int, string]("charge", scheduler.Timeout(time.Minute))
 	s := begin(
 		scheduler.WithHandler(order, func(ctx context.Context, amount int) (string, error) {
 			return charge.Step(ctx, "charge", amount).Wait(ctx)

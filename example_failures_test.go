@@ -180,8 +180,10 @@ func ExampleWithOnRecovered() {
 
 // A circuit breaker preserves the retries of pending runs during an outage.
 func ExampleBreaker() {
-	charge := scheduler.NewTask[int, string]("charge", scheduler.InQueue("bank"))
+	charge := scheduler.NewTask[int, string]("charge", scheduler.Timeout(time.Minute), scheduler.InQueue("bank"))
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithQueue("bank", scheduler.Queue{Limit: 1, Breaker: scheduler.Breaker{Share: 0.5, Min: 3}}),
 		scheduler.WithHandler(charge, func(context.Context, int) (string, error) { return "", errors.New("the bank is down") }),
 		scheduler.WithLogger(slog.New(slog.DiscardHandler)),
@@ -213,7 +215,7 @@ func ExampleBreaker() {
 
 func ExampleScheduler_CompareWithLastSuccess() {
 	ctx := context.Background()
-	export := scheduler.NewJob[string]("export")
+	export := scheduler.NewJob[string]("export", scheduler.Timeout(time.Minute))
 	s := begin(scheduler.WithFunc(export, func(ctx context.Context, table string) error {
 		output := scheduler.Current(ctx).Output()
 		fmt.Fprintln(output, "connected")
@@ -266,8 +268,8 @@ func ExampleNewError() {
 // An order whose shipping fails is retried after a fix, instead of being refunded.
 func ExamplePauseOnFailure() {
 	var fixed atomic.Bool
-	do := scheduler.NewJob[string]("do")
-	order := scheduler.NewJob[string]("order", scheduler.StrictRetry(), scheduler.PauseOnFailure(24*time.Hour))
+	do := scheduler.NewJob[string]("do", scheduler.Timeout(time.Minute))
+	order := scheduler.NewJob[string]("order", scheduler.Timeout(time.Minute), scheduler.StrictRetry(), scheduler.PauseOnFailure(24*time.Hour))
 	ctx := context.Background()
 	s := begin(
 		scheduler.WithFunc(do, func(_ context.Context, work string) error {
@@ -309,8 +311,8 @@ func ExamplePauseOnFailure() {
 // The bank confirms a transfer whose handler failed, so an operator records its result.
 func ExampleScheduler_Resolve() {
 	ctx := context.Background()
-	transfer := scheduler.NewTask[int, string]("transfer", scheduler.AtMostOnce())
-	s, err := scheduler.New(scheduler.WithHandler(transfer, func(context.Context, int) (string, error) {
+	transfer := scheduler.NewTask[int, string]("transfer", scheduler.Timeout(time.Minute), scheduler.AtMostOnce())
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithHandler(transfer, func(context.Context, int) (string, error) {
 		return "", errors.New("no answer from the bank")
 	}))
 	if err != nil {

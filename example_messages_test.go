@@ -13,7 +13,7 @@ import (
 
 // A named wait keeps its signal when a release adds or removes other waits.
 func ExampleSignal_Receive() {
-	deploy := scheduler.NewTask[string, string]("deploy")
+	deploy := scheduler.NewTask[string, string]("deploy", scheduler.Timeout(time.Minute))
 	approve := scheduler.NewSignal[scheduler.Approval]("approve")
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(deploy, func(ctx context.Context, version string) (string, error) {
@@ -35,7 +35,7 @@ func ExampleSignal_Receive() {
 
 // A payment races against a timer. A late payment cannot change the winner.
 func ExampleWaitAny() {
-	book := scheduler.NewTask[string, string]("book")
+	book := scheduler.NewTask[string, string]("book", scheduler.Timeout(time.Minute))
 	paid := scheduler.NewSignal[string]("paid")
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(book, func(ctx context.Context, seat string) (string, error) {
@@ -61,7 +61,7 @@ func ExampleWaitAny() {
 
 // A webhook that is delivered twice counts once.
 func ExampleSignal_WithKey() {
-	invoice := scheduler.NewTask[int, []string]("invoice")
+	invoice := scheduler.NewTask[int, []string]("invoice", scheduler.Timeout(time.Minute))
 	paid := scheduler.NewSignal[string]("paid")
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(invoice, func(ctx context.Context, _ int) ([]string, error) {
@@ -84,7 +84,7 @@ func ExampleSignal_WithKey() {
 
 // The first item starts the cart's workflow, and the second joins it.
 func ExampleSignal_SendOrStart() {
-	cart := scheduler.NewTask[string, []string]("cart")
+	cart := scheduler.NewTask[string, []string]("cart", scheduler.Timeout(time.Minute))
 	add := scheduler.NewSignal[string]("add")
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(cart, func(ctx context.Context, _ string) ([]string, error) {
@@ -105,7 +105,7 @@ func ExampleSignal_SendOrStart() {
 
 // Each run handles one deposit. The first run's ID addresses the whole chain.
 func ExampleTask_ContinueAsNew() {
-	save := scheduler.NewTask[int, int]("save")
+	save := scheduler.NewTask[int, int]("save", scheduler.Timeout(time.Minute))
 	deposit := scheduler.NewSignal[int]("deposit")
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(save, func(ctx context.Context, balance int) (int, error) {
@@ -136,7 +136,7 @@ func ExampleTask_ContinueAsNew() {
 // A release switches carriers. Runs that are already past this point get
 // version 0, and do not ship a second parcel.
 func ExampleVersion() {
-	order := scheduler.NewTask[string, string]("order")
+	order := scheduler.NewTask[string, string]("order", scheduler.Timeout(time.Minute))
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(order, func(ctx context.Context, item string) (string, error) {
 		version, err := scheduler.Version(ctx, "carrier", 1)
@@ -161,7 +161,7 @@ func ExampleVersion() {
 
 // An account replies to each withdrawal with the new balance, or rejects it.
 func ExampleUpdate() {
-	account := scheduler.NewTask[int, int]("account")
+	account := scheduler.NewTask[int, int]("account", scheduler.Timeout(time.Minute))
 	withdraw := scheduler.NewUpdate[int, int]("withdraw")
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(account, func(ctx context.Context, balance int) (int, error) {
@@ -205,7 +205,7 @@ func ExampleStream() {
 	ctx := context.Background()
 
 	var (
-		Answer = scheduler.NewTask[string, scheduler.None]("answer")
+		Answer = scheduler.NewTask[string, scheduler.None]("answer", scheduler.Timeout(time.Minute))
 		Tokens = scheduler.NewStream[string]("tokens")
 	)
 
@@ -240,7 +240,7 @@ func ExampleStream_Follow() {
 	ctx := context.Background()
 
 	var (
-		Countdown = scheduler.NewTask[int, scheduler.None]("countdown")
+		Countdown = scheduler.NewTask[int, scheduler.None]("countdown", scheduler.Timeout(time.Minute))
 		Numbers   = scheduler.NewStream[int]("numbers")
 	)
 

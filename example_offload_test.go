@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 )
@@ -52,7 +53,7 @@ func ExampleWithCodec_largePayloads() {
 	}
 	defer dir.Close()
 
-	Count := scheduler.NewTask[string, int]("count")
+	Count := scheduler.NewTask[string, int]("count", scheduler.Timeout(time.Minute))
 	ctx := context.Background()
 	s := begin(
 		scheduler.WithCodec(Blobs{dir}),

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 )
@@ -33,7 +34,7 @@ func ExampleWithLabel() {
 
 func ExampleWithResource() {
 	ctx := context.Background()
-	scan := scheduler.NewTask[string, string]("scan", scheduler.Uses("scanner", 1))
+	scan := scheduler.NewTask[string, string]("scan", scheduler.Timeout(time.Minute), scheduler.Uses("scanner", 1))
 	s := begin(scheduler.WithResource("scanner", 2), scheduler.WithHandler(scan, func(ctx context.Context, page string) (string, error) {
 		return fmt.Sprint(page, " by scanner ", scheduler.Current(ctx).Units("scanner")), nil // reserved for this run
 	}))
@@ -76,7 +77,7 @@ func ExampleByKey() {
 
 func ExamplePreemptible() {
 	ctx := context.Background()
-	render := scheduler.NewTask[int, int]("render", scheduler.Preemptible())
+	render := scheduler.NewTask[int, int]("render", scheduler.Timeout(time.Hour), scheduler.Preemptible())
 	s := begin(scheduler.WithHandler(render, func(ctx context.Context, frames int) (int, error) {
 		done := 0
 		scheduler.Current(ctx).Resume(&done)
@@ -119,7 +120,7 @@ func ExampleScheduler_SetCanary() {
 
 func ExampleBroadcast() {
 	ctx := context.Background()
-	reindex := scheduler.NewTask[string, string]("reindex")
+	reindex := scheduler.NewTask[string, string]("reindex", scheduler.Timeout(time.Minute))
 	handler := func(ctx context.Context, table string) (string, error) {
 		index, count := scheduler.Current(ctx).Shard()
 		return fmt.Sprintf("%s where id %% %d = %d", table, count, index), nil

@@ -13,7 +13,7 @@ import (
 // A retry does not let later changes to the same account overtake.
 func ExampleQueue_ordered() {
 	ctx := context.Background()
-	apply := scheduler.NewJob[string]("apply", scheduler.InQueue("accounts"))
+	apply := scheduler.NewJob[string]("apply", scheduler.Timeout(time.Minute), scheduler.InQueue("accounts"))
 	s := begin(
 		scheduler.WithQueue("accounts", scheduler.Queue{Ordered: true}),
 		scheduler.WithFunc(apply, func(ctx context.Context, change string) error {
@@ -39,7 +39,7 @@ func ExampleQueue_ordered() {
 // A deployment occupies the staging environment even while it waits for a signal.
 func ExampleQueue_maxActive() {
 	ctx := context.Background()
-	deploy := scheduler.NewJob[string]("deploy", scheduler.InQueue("staging"))
+	deploy := scheduler.NewJob[string]("deploy", scheduler.Timeout(time.Minute), scheduler.InQueue("staging"))
 	tested := scheduler.NewSignal[bool]("tested")
 	s := begin(
 		scheduler.WithQueue("staging", scheduler.Queue{MaxActive: 1}),
@@ -67,7 +67,7 @@ func ExampleQueue_maxActive() {
 // One customer's failing endpoint does not delay the webhooks of the others.
 func ExampleQueue_keyBreaker() {
 	ctx := context.Background()
-	deliver := scheduler.NewJob[string]("deliver", scheduler.InQueue("webhooks"), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
+	deliver := scheduler.NewJob[string]("deliver", scheduler.Timeout(time.Minute), scheduler.InQueue("webhooks"), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	s := begin(
 		scheduler.WithQueue("webhooks", scheduler.Queue{KeyBreaker: scheduler.Breaker{Min: 3}}),
 		scheduler.WithFunc(deliver, func(_ context.Context, customer string) error {
@@ -93,7 +93,7 @@ func ExampleQueue_keyBreaker() {
 // The queue's rate limit counts model tokens instead of starts.
 func ExampleCost() {
 	ctx := context.Background()
-	summarize := scheduler.NewJob[string]("summarize", scheduler.InQueue("llm"))
+	summarize := scheduler.NewJob[string]("summarize", scheduler.Timeout(time.Minute), scheduler.InQueue("llm"))
 	s := begin(
 		scheduler.WithQueue("llm", scheduler.Queue{Rate: scheduler.Rate{N: 90_000, Per: time.Hour, Burst: 90_000}}),
 		scheduler.WithFunc(summarize, func(context.Context, string) error { return nil }),
@@ -129,6 +129,8 @@ func blockingGate(ctx context.Context, s *scheduler.Scheduler, call scheduler.Ca
 func ExampleScheduler_UpdateTenant() {
 	ctx := context.Background()
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithTenant("pro", scheduler.Tenant{Limit: 50}),
 		scheduler.WithTenant("acme", scheduler.Tenant{Like: "pro"}),
 	)
@@ -159,7 +161,7 @@ func ExampleScheduler_UpdateTenant() {
 
 func ExampleWithBatch() {
 	ctx := context.Background()
-	index := scheduler.NewJob[string]("search.index")
+	index := scheduler.NewJob[string]("search.index", scheduler.Timeout(time.Minute))
 	s := begin(scheduler.WithBatch(index, 3, time.Minute, func(_ context.Context, pages []string) ([]scheduler.None, error) {
 		fmt.Println(len(pages), "pages in one call")
 		failed := make(scheduler.BatchError, len(pages)) // a plain error would fail every run

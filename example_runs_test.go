@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -395,7 +396,7 @@ func ExampleScheduler_ChangeRuns() {
 }
 
 func ExampleScheduler_EraseTenant() {
-	digest := scheduler.NewJob[string]("digest")
+	digest := scheduler.NewJob[string]("digest", scheduler.Timeout(time.Minute))
 	ctx := context.Background()
 	s := begin(scheduler.WithFunc(digest, func(context.Context, string) error { return nil }))
 	defer s.Shutdown(ctx)
@@ -413,8 +414,8 @@ func ExampleScheduler_EraseTenant() {
 
 // Retention can differ by outcome and by task.
 func ExampleRetain() {
-	payroll := scheduler.NewJob[string]("payroll", scheduler.Retain(400*24*time.Hour))
-	ping := scheduler.NewJob[string]("ping", scheduler.Retain(time.Hour), scheduler.RetainFailed(72*time.Hour))
+	payroll := scheduler.NewJob[string]("payroll", scheduler.Timeout(time.Hour), scheduler.Retain(400*24*time.Hour))
+	ping := scheduler.NewJob[string]("ping", scheduler.Timeout(10*time.Second), scheduler.Retain(time.Hour), scheduler.RetainFailed(72*time.Hour))
 	handle := func(context.Context, string) error { return nil }
 	ctx := context.Background()
 	s := begin(
@@ -437,7 +438,7 @@ func ExampleRetain() {
 
 // A customer's finished runs are deleted, and their data is removed from the nodes' files.
 func ExampleScheduler_DeleteMany() {
-	invoice := scheduler.NewJob[string]("invoice")
+	invoice := scheduler.NewJob[string]("invoice", scheduler.Timeout(time.Minute))
 	ctx := context.Background()
 	s := begin(scheduler.WithFunc(invoice, func(context.Context, string) error { return nil }))
 	defer s.Shutdown(ctx)
@@ -462,7 +463,7 @@ func ExampleScheduler_DeleteMany() {
 
 // A webhook knows the order number, but not the run's ID.
 func ExampleTask_Find() {
-	order := scheduler.NewTask[string, string]("order")
+	order := scheduler.NewTask[string, string]("order", scheduler.Timeout(time.Minute))
 	paid := scheduler.NewSignal[string]("paid")
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(order, func(ctx context.Context, item string) (string, error) {
@@ -487,7 +488,7 @@ func ExampleTask_Find() {
 
 func ExampleWatch() {
 	type status struct{ Stage string }
-	order := scheduler.NewJob[string]("order")
+	order := scheduler.NewJob[string]("order", scheduler.Timeout(time.Minute))
 	paid := scheduler.NewSignal[string]("paid")
 	ctx := context.Background()
 	s := begin(scheduler.WithFunc(order, func(ctx context.Context, _ string) error {

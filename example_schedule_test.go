@@ -372,7 +372,7 @@ func ExampleScheduler_PreviewSchedule() {
 }
 
 func ExampleExecution_TickTime() {
-	bill := scheduler.NewJob[string]("bill")
+	bill := scheduler.NewJob[string]("bill", scheduler.Timeout(time.Minute))
 	zones := make(chan string, 1)
 	s := begin(
 		scheduler.WithSchedule("bill-c42", scheduler.Cron("0 9 1 * *", scheduler.Zone("Australia/Sydney")), bill.With("c42")),
@@ -395,8 +395,8 @@ func ExampleExecution_TickTime() {
 
 func ExampleSchedulesOf() {
 	ctx := context.Background()
-	reminder := scheduler.NewJob[string]("reminder")
-	s, err := scheduler.New(scheduler.WithTasks(reminder.Name()), scheduler.WithLogger(slog.New(slog.DiscardHandler)))
+	reminder := scheduler.NewJob[string]("reminder", scheduler.Timeout(time.Minute))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithTasks(reminder.Name()), scheduler.WithLogger(slog.New(slog.DiscardHandler)))
 	if err == nil {
 		err = s.Start(ctx)
 	}
@@ -544,6 +544,8 @@ func ExampleWithZone() {
 
 func ExampleOverlapQueue() {
 	_, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithHandler(SendEmail, send),
 		// Queue up to two ticks behind the active run, and skip any more.
 		scheduler.WithSchedule("digest", scheduler.Cron("*/5 * * * *"), SendEmail.With(Email{To: "team@example.com"}),
@@ -555,6 +557,8 @@ func ExampleOverlapQueue() {
 
 func ExampleCatchUp() {
 	_, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithHandler(SendEmail, send),
 		// After an outage, send up to 24 hours of missed reports, one per minute.
 		scheduler.WithSchedule("report", scheduler.Cron("@hourly"), SendEmail.With(Email{To: "team@example.com"}),

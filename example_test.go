@@ -8,6 +8,7 @@ import (
 	"log"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,9 +27,10 @@ var SendEmail = scheduler.NewTask[Email, string]("email.send",
 // send is the handler of SendEmail.
 func send(_ context.Context, e Email) (string, error) { return "sent to " + e.To, nil }
 
-// begin creates and starts a scheduler.
+// begin creates and starts a scheduler, which is in memory unless opts name a data directory.
 func begin(opts ...scheduler.Option) *scheduler.Scheduler {
-	s, err := scheduler.New(append(opts, extraOptions...)...)
+	defaults := []scheduler.Option{scheduler.WithEdition(2027), scheduler.WithoutDataDir()}
+	s, err := scheduler.New(slices.Concat(defaults, opts, extraOptions)...)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -41,7 +43,8 @@ func begin(opts ...scheduler.Option) *scheduler.Scheduler {
 func Example() {
 	ctx := context.Background()
 	s, err := scheduler.New(
-		// Add scheduler.WithDataDir("data") to persist state.
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(), // use WithDataDir("data") to persist state
 		scheduler.WithHandler(SendEmail, func(ctx context.Context, e Email) (string, error) {
 			return "sent to " + e.To, nil
 		}),
@@ -74,6 +77,8 @@ func Example() {
 
 func ExampleNew_invalidOptions() {
 	_, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithConcurrency(-1),
 		scheduler.WithHandler(SendEmail, send),
 		scheduler.WithHandler(SendEmail, send),
@@ -87,7 +92,7 @@ func ExampleNew_invalidOptions() {
 }
 
 func ExampleScheduler_Run() {
-	s, err := scheduler.New(scheduler.WithHandler(SendEmail, send), scheduler.WithDrainTimeout(10*time.Second))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithHandler(SendEmail, send), scheduler.WithDrainTimeout(10*time.Second))
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -131,7 +136,7 @@ func ExampleScheduler_Shutdown() {
 
 func ExampleScheduler_Health() {
 	ctx := context.Background()
-	s, err := scheduler.New(scheduler.WithNodeID("node-1"))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithNodeID("node-1"))
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -173,7 +178,7 @@ func ExampleWithDataDir() {
 
 func ExampleWithFunc() {
 	ctx := context.Background()
-	purge := scheduler.NewJob[int]("cache.purge") // no result
+	purge := scheduler.NewJob[int]("cache.purge", scheduler.Timeout(time.Minute)) // no result
 	s := begin(scheduler.WithFunc(purge, func(_ context.Context, days int) error {
 		fmt.Println("purging entries older than", days, "days")
 		return nil

@@ -14,10 +14,10 @@ import (
 
 // Completed steps survive crashes, and Undo steps compensate them if the run fails.
 func ExampleTask_Step() {
-	reserve := scheduler.NewTask[string, int]("stock.reserve")
-	release := scheduler.NewTask[int, scheduler.None]("stock.release")
-	charge := scheduler.NewTask[string, string]("payment.charge")
-	order := scheduler.NewTask[string, string]("order")
+	reserve := scheduler.NewTask[string, int]("stock.reserve", scheduler.Timeout(time.Minute))
+	release := scheduler.NewTask[int, scheduler.None]("stock.release", scheduler.Timeout(time.Minute))
+	charge := scheduler.NewTask[string, string]("payment.charge", scheduler.Timeout(time.Minute))
+	order := scheduler.NewTask[string, string]("order", scheduler.Timeout(time.Minute))
 	ctx := context.Background()
 	s := begin(
 		scheduler.WithHandler(reserve, func(context.Context, string) (int, error) { return 17, nil }),
@@ -48,8 +48,8 @@ func ExampleTask_Step() {
 
 // An independent run is not a step, so it continues although its workflow fails.
 func ExampleTask_Start() {
-	survey := scheduler.NewTask[string, string]("survey")
-	order := scheduler.NewJob[string]("order")
+	survey := scheduler.NewTask[string, string]("survey", scheduler.Timeout(time.Minute))
+	order := scheduler.NewJob[string]("order", scheduler.Timeout(time.Minute))
 	started := make(chan scheduler.Future[string], 1)
 	ctx := context.Background()
 	s := begin(
@@ -80,8 +80,8 @@ func ExampleTask_Start() {
 
 // A workflow can be defined as data, in a schedule file or through DefineSchedule.
 func ExampleScheduler_DefineSchedule_steps() {
-	export := scheduler.NewTask[string, []string]("sales.export")
-	count := scheduler.NewTask[[]string, int]("sales.count")
+	export := scheduler.NewTask[string, []string]("sales.export", scheduler.Timeout(time.Minute))
+	count := scheduler.NewTask[[]string, int]("sales.count", scheduler.Timeout(time.Minute))
 	ctx := context.Background()
 	s := begin(
 		scheduler.WithHandler(export, func(_ context.Context, city string) ([]string, error) { return []string{city + " 1", city + " 2"}, nil }),
@@ -107,7 +107,7 @@ func ExampleScheduler_DefineSchedule_steps() {
 
 // A paused run starts no attempts or steps until it is resumed.
 func ExampleScheduler_PauseRun() {
-	greet := scheduler.NewTask[string, string]("greet")
+	greet := scheduler.NewTask[string, string]("greet", scheduler.Timeout(time.Minute))
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(greet, func(_ context.Context, name string) (string, error) { return "hello " + name, nil }))
 	defer s.Shutdown(ctx)
@@ -139,7 +139,7 @@ func ExampleScheduler_PauseRun() {
 
 // TotalTimeout limits all attempts and the delays between them.
 func ExampleTotalTimeout() {
-	call := scheduler.NewTask[string, string]("partner.call")
+	call := scheduler.NewTask[string, string]("partner.call", scheduler.Timeout(time.Minute))
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(call, func(context.Context, string) (string, error) { return "", errors.New("no response") }))
 	defer s.Shutdown(ctx)
@@ -155,7 +155,7 @@ func ExampleTotalTimeout() {
 
 // The report runs each time both of the other schedules have succeeded.
 func ExampleAfterAll() {
-	report := scheduler.NewJob[int]("report")
+	report := scheduler.NewJob[int]("report", scheduler.Timeout(time.Minute))
 	ctx := context.Background()
 	s := begin(scheduler.WithTasks(report.Name()))
 	defer s.Shutdown(ctx)
@@ -190,9 +190,9 @@ func outcome[In, Out any](task scheduler.Task[In, Out], in In, opts ...scheduler
 
 // From passes one step's result as the input of the next.
 func ExampleTask_From() {
-	export := scheduler.NewTask[string, []int]("sales.export")
-	sum := scheduler.NewTask[[]int, int]("sales.sum")
-	report := scheduler.NewTask[string, int]("report")
+	export := scheduler.NewTask[string, []int]("sales.export", scheduler.Timeout(time.Minute))
+	sum := scheduler.NewTask[[]int, int]("sales.sum", scheduler.Timeout(time.Minute))
+	report := scheduler.NewTask[string, int]("report", scheduler.Timeout(time.Minute))
 
 	outcome(report, "Berlin",
 		scheduler.WithHandler(export, func(context.Context, string) ([]int, error) { return []int{3, 4}, nil }),
@@ -206,7 +206,7 @@ func ExampleTask_From() {
 
 // The handler fails once and is retried, but its completed step is not repeated.
 func ExampleStep() {
-	ask := scheduler.NewTask[string, string]("ask", scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond}))
+	ask := scheduler.NewTask[string, string]("ask", scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond}))
 
 	outcome(ask, "what time is it?", scheduler.WithHandler(ask, func(ctx context.Context, question string) (string, error) {
 		answer, err := scheduler.Step(ctx, "think", func(context.Context) (string, error) {
@@ -225,8 +225,8 @@ func ExampleStep() {
 
 // Fan out one step per file, then collect the results in order.
 func ExampleWaitAll() {
-	load := scheduler.NewTask[string, int]("load")
-	loadAll := scheduler.NewTask[[]string, []int]("load all")
+	load := scheduler.NewTask[string, int]("load", scheduler.Timeout(time.Minute))
+	loadAll := scheduler.NewTask[[]string, []int]("load all", scheduler.Timeout(time.Minute))
 
 	outcome(loadAll, []string{"a.csv", "orders.csv"},
 		scheduler.WithHandler(load, func(_ context.Context, file string) (int, error) { return len(file), nil }),
@@ -244,7 +244,7 @@ func ExampleWaitAll() {
 // Sleep is durable: after a crash, only the remaining time is left. A long sleep
 // suspends the handler.
 func ExampleSleep() {
-	remind := scheduler.NewTask[string, string]("remind")
+	remind := scheduler.NewTask[string, string]("remind", scheduler.Timeout(time.Minute))
 
 	outcome(remind, "Zoë", scheduler.WithHandler(remind, func(ctx context.Context, name string) (string, error) {
 		if err := scheduler.Sleep(ctx, "until the trial ends", 10*time.Millisecond); err != nil {
@@ -268,7 +268,7 @@ func ExampleValue() {
 // The run waits up to two days for an approval.
 func ExampleSignal() {
 	answer := scheduler.NewSignal[scheduler.Approval]("go live?")
-	publish := scheduler.NewTask[string, string]("publish")
+	publish := scheduler.NewTask[string, string]("publish", scheduler.Timeout(time.Minute))
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(publish, func(ctx context.Context, version string) (string, error) {
 		a, err := answer.Next(ctx, scheduler.ExpireAfter(48*time.Hour)).Wait(ctx)
@@ -295,9 +295,9 @@ func ExampleSignal() {
 
 // The function only declares the steps. Each starts once its dependencies succeed.
 func ExampleWithGraph() {
-	word := scheduler.NewTask[string, string]("word")
-	join := scheduler.NewTask[[]scheduler.Future[string], string]("join")
-	greet := scheduler.NewTask[string, string]("greet")
+	word := scheduler.NewTask[string, string]("word", scheduler.Timeout(time.Minute))
+	join := scheduler.NewTask[[]scheduler.Future[string], string]("join", scheduler.Timeout(time.Minute))
+	greet := scheduler.NewTask[string, string]("greet", scheduler.Timeout(time.Minute))
 
 	outcome(greet, "world",
 		scheduler.WithHandler(word, func(_ context.Context, w string) (string, error) { return w, nil }),
@@ -315,8 +315,8 @@ func ExampleWithGraph() {
 
 // A workflow succeeds even if its optional steps fail.
 func ExampleOptional() {
-	work := scheduler.NewTask[string, string]("work")
-	nightly := scheduler.NewTask[int, string]("nightly")
+	work := scheduler.NewTask[string, string]("work", scheduler.Timeout(time.Minute))
+	nightly := scheduler.NewTask[int, string]("nightly", scheduler.Timeout(time.Minute))
 
 	outcome(nightly, 0,
 		scheduler.WithHandler(work, func(_ context.Context, what string) (string, error) {
@@ -337,8 +337,8 @@ func ExampleOptional() {
 // Cleanup steps run sequentially in reverse order. Undo steps run only after
 // failure or cancellation.
 func ExampleFinally() {
-	say := scheduler.NewJob[string]("say")
-	deploy := scheduler.NewTask[string, string]("deploy")
+	say := scheduler.NewJob[string]("say", scheduler.Timeout(time.Minute))
+	deploy := scheduler.NewTask[string, string]("deploy", scheduler.Timeout(time.Minute))
 
 	outcome(deploy, "v2",
 		scheduler.WithFunc(say, func(_ context.Context, text string) error {
@@ -359,8 +359,8 @@ func ExampleFinally() {
 
 // A pool of two branches works through a list, without a lock or a channel.
 func ExampleGo() {
-	measure := scheduler.NewTask[string, int]("measure")
-	measureAll := scheduler.NewTask[[]string, int]("measure all")
+	measure := scheduler.NewTask[string, int]("measure", scheduler.Timeout(time.Minute))
+	measureAll := scheduler.NewTask[[]string, int]("measure all", scheduler.Timeout(time.Minute))
 	handler := func(ctx context.Context, words []string) (int, error) {
 		total := 0
 		work := func(ctx context.Context) (scheduler.None, error) {
@@ -395,7 +395,7 @@ func ExampleGo() {
 
 // A listener adds up payments until they cover the price, and is then canceled.
 func ExampleWaitUntil() {
-	collect := scheduler.NewTask[int, int]("collect")
+	collect := scheduler.NewTask[int, int]("collect", scheduler.Timeout(time.Minute))
 	payment := scheduler.NewSignal[int]("payment")
 	ctx := context.Background()
 	s := begin(scheduler.WithHandler(collect, func(ctx context.Context, price int) (int, error) {
@@ -444,9 +444,9 @@ func runToEnd(ctx context.Context, s *scheduler.Scheduler, call scheduler.Call) 
 
 // A payment that has succeeded is refunded when its order fails.
 func ExampleUndoWithParent() {
-	bank := scheduler.NewJob[string]("bank")
-	payment := scheduler.NewJob[string]("payment")
-	order := scheduler.NewJob[string]("order")
+	bank := scheduler.NewJob[string]("bank", scheduler.Timeout(time.Minute))
+	payment := scheduler.NewJob[string]("payment", scheduler.Timeout(time.Minute))
+	order := scheduler.NewJob[string]("order", scheduler.Timeout(time.Minute))
 	ctx := context.Background()
 	s := begin(
 		scheduler.WithFunc(bank, func(_ context.Context, request string) error {
@@ -477,8 +477,8 @@ func ExampleUndoWithParent() {
 
 // A refund that has failed is listed on its run and can be retried.
 func ExampleFailedCleanup() {
-	refund := scheduler.NewJob[string]("refund")
-	order := scheduler.NewJob[string]("order")
+	refund := scheduler.NewJob[string]("refund", scheduler.Timeout(time.Minute))
+	order := scheduler.NewJob[string]("order", scheduler.Timeout(time.Minute))
 	var accountOpen atomic.Bool
 	ctx := context.Background()
 	s := begin(
@@ -509,7 +509,7 @@ func ExampleFailedCleanup() {
 
 // The retry gets a new machine, so it installs again. It does not charge again.
 func ExampleRepeatWithNeeds() {
-	do, build := scheduler.NewJob[string]("do"), scheduler.NewJob[string]("build")
+	do, build := scheduler.NewJob[string]("do", scheduler.Timeout(time.Minute)), scheduler.NewJob[string]("build", scheduler.Timeout(time.Minute))
 	var repaired atomic.Bool
 	ctx := context.Background()
 	s := begin(
@@ -546,7 +546,7 @@ func ExampleRepeatWithNeeds() {
 
 func ExamplePublish() {
 	type status struct{ Imported, Total int }
-	importer := scheduler.NewJob[int]("import")
+	importer := scheduler.NewJob[int]("import", scheduler.Timeout(time.Minute))
 	ctx := context.Background()
 	s := begin(scheduler.WithFunc(importer, func(ctx context.Context, pages int) error {
 		for page := range pages {
@@ -565,8 +565,8 @@ func ExamplePublish() {
 // A step with At starts at that time, or when its needs have succeeded if that
 // is later.
 func ExampleAt_step() {
-	announce := scheduler.NewJob[string]("announce")
-	launch := scheduler.NewJob[time.Time]("launch")
+	announce := scheduler.NewJob[string]("announce", scheduler.Timeout(time.Minute))
+	launch := scheduler.NewJob[time.Time]("launch", scheduler.Timeout(time.Minute))
 	ctx := context.Background()
 	s := begin(
 		scheduler.WithFunc(announce, func(_ context.Context, text string) error {
@@ -617,8 +617,8 @@ func ExampleHeartbeatTimeout() {
 
 func ExampleSignal_Step() {
 	var (
-		order   = scheduler.NewTask[string, bool]("order")
-		ship    = scheduler.NewJob[scheduler.RunID]("ship")
+		order   = scheduler.NewTask[string, bool]("order", scheduler.Timeout(time.Minute))
+		ship    = scheduler.NewJob[scheduler.RunID]("ship", scheduler.Timeout(time.Minute))
 		shipped = scheduler.NewSignal[time.Time]("shipped")
 	)
 	ctx := context.Background()

@@ -10,7 +10,7 @@ import (
 )
 
 func Example() {
-	s, err := scheduler.New(scheduler.WithCron("clean-up", "* 3 * * *", func(context.Context) error { return nil }))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithCron("clean-up", "* 3 * * *", func(context.Context) error { return nil }))
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 func ExampleFastestRouter() {
-	s, err := scheduler.New(scheduler.WithRouter(ai.FastestRouter()))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithRouter(ai.FastestRouter()))
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 
 type Due struct{ Customer, Day string }
 
-var Invoice = scheduler.NewTask[Due, string]("invoice")
+var Invoice = scheduler.NewTask[Due, string]("invoice", scheduler.Timeout(time.Minute))
 
 var customers = []string{"ann", "bob", "cem"}
 
@@ -92,5 +92,5 @@ func TestBilling(t *testing.T) {
 		}
 		s.Advance(time.Minute)
 		s.WantRuns(t, "invoice", 3*3)
-	}, apitest.ProductionRetention, scheduler.WithHandler(Invoice, invoice), scheduler.WithCron("billing", "0 2 * * *", twice))
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithHandler(Invoice, invoice), scheduler.WithCron("billing", "0 2 * * *", twice))
 }

@@ -14,9 +14,9 @@ import (
 )
 
 var (
-	PackParcel = scheduler.NewTask[string, string]("pack parcel")
+	PackParcel = scheduler.NewTask[string, string]("pack parcel", scheduler.Timeout(time.Minute))
 	MailParcel = scheduler.NewTask[string, string]("mail parcel", scheduler.Timeout(time.Minute))
-	BillOrder  = scheduler.NewTask[string, string]("bill order")
+	BillOrder  = scheduler.NewTask[string, string]("bill order", scheduler.Timeout(time.Minute))
 	Pledge     = scheduler.NewSignal[int]("pledge")
 )
 
@@ -112,7 +112,7 @@ func shipInTime(ctx context.Context, parcel string) (string, error) {
 
 // wantBranchResult runs a workflow whose steps take ten minutes each, and that gets two pledges.
 func wantBranchResult[In, Out any](t *testing.T, handler func(context.Context, In) (Out, error), in In, want Out, took time.Duration) {
-	task := scheduler.NewTask[In, Out]("workflow")
+	task := scheduler.NewTask[In, Out]("workflow", scheduler.Timeout(time.Minute))
 	slowly := func(_ context.Context, in string) (string, error) { time.Sleep(10 * time.Minute); return in, nil }
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		began, run := s.Now(), apitest.Enqueue(t, s.Scheduler, task, in)
@@ -122,7 +122,7 @@ func wantBranchResult[In, Out any](t *testing.T, handler func(context.Context, I
 		apitest.WantEqual(t, "result", got, want)
 		apitest.WantEqual(t, "duration", s.Now().Sub(began).Round(time.Minute), took)
 	}, scheduler.WithHandler(task, handler), scheduler.WithHandler(PackParcel, slowly), scheduler.WithHandler(MailParcel, slowly),
-		scheduler.WithHandler(BillOrder, slowly), schedulertest.ForceReplay(t), schedulertest.CheckInputs(t), apitest.ProductionRetention)
+		scheduler.WithHandler(BillOrder, slowly), schedulertest.ForceReplay(t), schedulertest.CheckInputs(t), scheduler.WithEdition(2027), apitest.ProductionRetention)
 }
 
 func TestBranches_GuideWorkflows(t *testing.T) {
@@ -134,23 +134,21 @@ func TestBranches_GuideWorkflows(t *testing.T) {
 }
 
 func TestBranches_LateParcelIsNeverMailed(t *testing.T) {
-	task := scheduler.NewTask[string, string]("workflow", apitest.Untimed)
-	for _, edition := range [][]scheduler.Option{nil, {scheduler.WithEdition(2027)}} {
-		var recovered atomic.Bool
-		mail := func(_ context.Context, parcel string) (string, error) {
-			if recovered.Load() {
-				t.Error("the parcel was mailed after the timeout")
-			}
-			return parcel, errors.New("the carrier is down")
+	task := scheduler.NewTask[string, string]("workflow", scheduler.Timeout(time.Minute))
+	var recovered atomic.Bool
+	mail := func(_ context.Context, parcel string) (string, error) {
+		if recovered.Load() {
+			t.Error("the parcel was mailed after the timeout")
 		}
-		schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-			run := apitest.Enqueue(t, s.Scheduler, task, "a")
-			s.Advance(16 * time.Minute)
-			recovered.Store(true)
-			got, err := run.Wait(t.Context())
-			apitest.NoError(t, err)
-			apitest.WantEqual(t, "result", got, "late")
-		}, append(edition, scheduler.WithHandler(task, shipInTime), scheduler.WithHandler(MailParcel, mail),
-			schedulertest.ForceReplay(t), schedulertest.CheckInputs(t), apitest.ProductionRetention)...)
+		return parcel, errors.New("the carrier is down")
 	}
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		run := apitest.Enqueue(t, s.Scheduler, task, "a")
+		s.Advance(16 * time.Minute)
+		recovered.Store(true)
+		got, err := run.Wait(t.Context())
+		apitest.NoError(t, err)
+		apitest.WantEqual(t, "result", got, "late")
+	}, scheduler.WithEdition(2027), scheduler.WithHandler(task, shipInTime), scheduler.WithHandler(MailParcel, mail),
+		schedulertest.ForceReplay(t), schedulertest.CheckInputs(t), apitest.ProductionRetention)
 }

@@ -42,6 +42,8 @@ END:VCALENDAR`)
 
 func Example_strictScheduleFiles() {
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithHandler(SendEmail, send),
 		scheduler.WithScheduleFile("testdata/schedules.yaml"),
 		scheduler.WithStrictScheduleFiles(), // fail Start if the file is rejected

@@ -17,9 +17,9 @@ type Fee struct {
 }
 
 var (
-	ChargeFee      = scheduler.NewJob[Fee]("fee")
-	EmailSummary   = scheduler.NewJob[string]("summary.email")
-	Collection     = scheduler.NewTask[scheduler.None, int]("collect")
+	ChargeFee      = scheduler.NewJob[Fee]("fee", scheduler.Timeout(time.Minute))
+	EmailSummary   = scheduler.NewJob[string]("summary.email", scheduler.Timeout(time.Minute))
+	Collection     = scheduler.NewTask[scheduler.None, int]("collect", scheduler.Timeout(time.Minute))
 	InvoicePaid    = scheduler.NewSignal[int]("paid")
 	InvoiceSettled = scheduler.NewSignal[int]("settled")
 )
@@ -42,7 +42,7 @@ func releaseOptions() []scheduler.Option {
 	return []scheduler.Option{
 		scheduler.WithFunc(ChargeFee, func(context.Context, Fee) error { return nil }),
 		scheduler.WithFunc(EmailSummary, emailSummary),
-		scheduler.WithFunc(scheduler.NewJob[string]("summary"), emailSummary), // its former name
+		scheduler.WithFunc(scheduler.NewJob[string]("summary", scheduler.Timeout(time.Minute)), emailSummary), // its former name
 		scheduler.WithHandler(Collection, func(ctx context.Context, _ scheduler.None) (int, error) { return awaitPayment(ctx) }),
 	}
 }
@@ -56,7 +56,7 @@ func TestRelease_KeepsStoredWork(t *testing.T) {
 
 func TestRelease_FailsWithPlainRenames(t *testing.T) {
 	found, err := scheduler.Check(t.Context(), "testdata/release.backup", scheduler.WithWorkflowCheck(),
-		scheduler.WithFunc(scheduler.NewJob[struct{ AmountCents int }]("fee"), func(context.Context, struct{ AmountCents int }) error { return nil }),
+		scheduler.WithFunc(scheduler.NewJob[struct{ AmountCents int }]("fee", scheduler.Timeout(time.Minute)), func(context.Context, struct{ AmountCents int }) error { return nil }),
 		scheduler.WithFunc(EmailSummary, emailSummary),
 		scheduler.WithHandler(Collection, func(ctx context.Context, _ scheduler.None) (int, error) { return InvoiceSettled.Next(ctx).Wait(ctx) }),
 	)
@@ -71,7 +71,7 @@ func TestRelease_WritesBackup(t *testing.T) {
 		path = "testdata/release.backup"
 	}
 	type oldFee struct{ Cents int }
-	fee, summary := scheduler.NewJob[oldFee]("fee"), scheduler.NewJob[string]("summary")
+	fee, summary := scheduler.NewJob[oldFee]("fee", scheduler.Timeout(time.Minute)), scheduler.NewJob[string]("summary", scheduler.Timeout(time.Minute))
 	deployed := []scheduler.Option{
 		scheduler.WithFunc(fee, func(context.Context, oldFee) error { return nil }),
 		scheduler.WithFunc(summary, emailSummary),

@@ -13,13 +13,13 @@ import (
 
 func TestLongCheck_PassesUnchangedWorkflowsOfGuides(t *testing.T) {
 	var (
-		reviewed  = scheduler.NewTask[Order, string]("reviewed")
-		invoiced  = scheduler.NewTask[string, string]("invoiced")
-		announced = scheduler.NewJob[scheduler.RunID]("announced")
-		served    = scheduler.NewTask[Cart, Cart]("served")
-		trial     = scheduler.NewTask[string, string]("trial")
-		tested    = scheduler.NewTask[string, string]("tested")
-		fulfilled = scheduler.NewTask[Order, string]("fulfilled")
+		reviewed  = scheduler.NewTask[Order, string]("reviewed", scheduler.Timeout(time.Minute))
+		invoiced  = scheduler.NewTask[string, string]("invoiced", scheduler.Timeout(time.Minute))
+		announced = scheduler.NewJob[scheduler.RunID]("announced", scheduler.Timeout(time.Minute))
+		served    = scheduler.NewTask[Cart, Cart]("served", scheduler.Timeout(time.Minute))
+		trial     = scheduler.NewTask[string, string]("trial", scheduler.Timeout(time.Minute))
+		tested    = scheduler.NewTask[string, string]("tested", scheduler.Timeout(time.Minute))
+		fulfilled = scheduler.NewTask[Order, string]("fulfilled", scheduler.Timeout(time.Minute))
 		approved  = scheduler.Approval{Approved: true}
 	)
 	shop := new(fakeShop)
@@ -79,7 +79,7 @@ func checkRelease(ctx context.Context, s *scheduler.Scheduler) (scheduler.CheckR
 func TestRelease_AcceptsDroppedField(t *testing.T) {
 	s, err := scheduler.New(releaseOptions()[1:]...)
 	apitest.NoError(t, err)
-	apitest.NoError(t, s.Add(scheduler.WithFunc(scheduler.NewJob[struct{}]("fee"), func(context.Context, struct{}) error { return nil })))
+	apitest.NoError(t, s.Add(scheduler.WithFunc(scheduler.NewJob[struct{}]("fee", scheduler.Timeout(time.Minute)), func(context.Context, struct{}) error { return nil })))
 	if result, err := checkRelease(t.Context(), s); err != nil || len(result.Findings) != 1 || result.Findings[0].Severity != scheduler.Note {
 		t.Errorf("got %v and error %v, want one note", result.Findings, err)
 	}

@@ -17,7 +17,7 @@ var Backup = exec.Command("backup", scheduler.Timeout(time.Hour)) // shared by p
 
 var Collect = exec.HTTP("collect", scheduler.Retry(scheduler.Backoff{Attempts: 5}))
 
-var Render = exec.Command("render")
+var Render = exec.Command("render", scheduler.Timeout(time.Hour))
 
 func Example_commands() {
 	ctx := context.Background()
@@ -46,7 +46,7 @@ func Example_commands() {
 		Limits: exec.Limits{Memory: 1 << 30, CPU: 2},
 	})
 
-	s, err := scheduler.New(scheduler.WithTasks("backup"))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithTasks("backup"))
 	if err != nil {
 		log.Fatal(err)
 	}

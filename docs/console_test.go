@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
@@ -25,7 +26,7 @@ func limitBulkActions(_ *http.Request, action console.Action, on console.Target)
 }
 
 func Example_console() {
-	s, err := scheduler.New()
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir())
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -46,9 +47,11 @@ var shell = regexp.MustCompile("(?s)\n```sh\n(api.*?)\n```")
 func TestLongConsole_CommandsWork(t *testing.T) {
 	prereq.Program(t, "curl")
 	prereq.Program(t, "sh")
-	send := scheduler.NewJob[struct{ To string }]("email.send")
-	release := scheduler.NewTask[string, string]("release")
+	send := scheduler.NewJob[struct{ To string }]("email.send", scheduler.Timeout(time.Minute))
+	release := scheduler.NewTask[string, string]("release", scheduler.Timeout(time.Minute))
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithFunc(send, func(context.Context, struct{ To string }) error { return nil }),
 		scheduler.WithHandler(release, func(ctx context.Context, _ string) (string, error) {
 			answer, err := GoLive.Next(ctx).Wait(ctx)

@@ -15,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-var monthlyBill = scheduler.NewJob[string]("bill")
+var monthlyBill = scheduler.NewJob[string]("bill", scheduler.Timeout(time.Minute))
 
 type subscriber struct {
 	ID, Zone string
@@ -217,7 +217,7 @@ func TestLongCustomers_AreBilledOnceEachMonth(t *testing.T) {
 		apitest.WantEqual(t, "bills", paymentProvider.charges, y.want)
 	},
 		scheduler.WithFunc(monthlyBill, billCustomer), scheduler.WithDataDir("data"),
-		apitest.ProductionRetention, scheduler.WithLogger(slog.New(slog.DiscardHandler)),
+		scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithLogger(slog.New(slog.DiscardHandler)),
 	)
 }
 
@@ -248,7 +248,7 @@ func TestCustomers_MoveWarnsOnlyWithoutOncePerMonth(t *testing.T) {
 				move("UTC")
 				s.Advance(tc.wait)
 				apitest.WantLines(t, "warnings without it", move(tc.zone), tc.warning)
-			}, apitest.ProductionRetention, scheduler.WithFunc(monthlyBill, func(context.Context, string) error { return nil }))
+			}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(monthlyBill, func(context.Context, string) error { return nil }))
 		})
 	}
 }

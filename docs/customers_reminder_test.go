@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-var renewalReminder = scheduler.NewJob[string]("remind")
+var renewalReminder = scheduler.NewJob[string]("remind", scheduler.Timeout(time.Minute))
 
 func addReminder(ctx context.Context, client scheduler.Client, customerID string, at time.Time) error {
 	_, err := renewalReminder.Enqueue(ctx, client, customerID,
@@ -49,5 +49,5 @@ func TestCustomers_ReminderMoves(t *testing.T) {
 		apitest.NoError(t, addReminder(ctx, s.Scheduler, "kept", midnight.Add(13*time.Hour)))
 		s.Advance(2 * time.Hour)
 		apitest.WantLines(t, "the next reminder", sent.Take(), "kept 13:00")
-	}, apitest.ProductionRetention, scheduler.WithFunc(renewalReminder, remind))
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(renewalReminder, remind))
 }

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -18,7 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-var customerDigest = scheduler.NewJob[string]("digest")
+var customerDigest = scheduler.NewJob[string]("digest", scheduler.Timeout(time.Minute))
 
 type customer struct{ ID, Email, Cron, Zone string }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-var fetchQuote = scheduler.NewJob[string]("quote.fetch", scheduler.Retry(scheduler.Backoff{Initial: time.Hour}))
+var fetchQuote = scheduler.NewJob[string]("quote.fetch", scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{Initial: time.Hour}))
 
 // quoteEndpoint responds with 200 if the run finishes in time, and otherwise with 202.
 func quoteEndpoint(c scheduler.Client, patience time.Duration) http.HandlerFunc {
@@ -50,7 +50,7 @@ func TestLongTesting_EndpointWithDeadline(t *testing.T) {
 		}
 		s.Advance(2 * time.Hour)
 		s.WantRuns(t, "quote.fetch", 1)
-	}, schedulertest.RealIO(), apitest.ProductionRetention, scheduler.WithFunc(fetchQuote, func(context.Context, string) error { return nil }))
+	}, schedulertest.RealIO(), scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(fetchQuote, func(context.Context, string) error { return nil }))
 }
 
 func TestLongTesting_HungUpstream(t *testing.T) {
@@ -79,5 +79,5 @@ func TestLongTesting_HungUpstream(t *testing.T) {
 		if _, err := run.Wait(t.Context()); !errors.As(err, new(*scheduler.RunError)) {
 			t.Errorf("got %v, want a failed run", err)
 		}
-	}, schedulertest.RealIO(), apitest.ProductionRetention, scheduler.WithFunc(fetchQuote, fetch))
+	}, schedulertest.RealIO(), scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(fetchQuote, fetch))
 }

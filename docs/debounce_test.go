@@ -9,11 +9,11 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-var Reindex = scheduler.NewJob[string]("page.reindex", scheduler.DebounceMaxDelay(5*time.Minute))
+var Reindex = scheduler.NewJob[string]("page.reindex", scheduler.Timeout(time.Minute), scheduler.DebounceMaxDelay(5*time.Minute))
 
 func Example_debounce() {
 	ctx := context.Background()
-	s, err := scheduler.New(quiet, scheduler.WithTasks(Reindex.Name()))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), quiet, scheduler.WithTasks(Reindex.Name()))
 	if err != nil {
 		log.Fatal(err)
 	}

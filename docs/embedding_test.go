@@ -16,7 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-var Welcome = scheduler.NewJob[string]("welcome", scheduler.InQueue("mail"))
+var Welcome = scheduler.NewJob[string]("welcome", scheduler.Timeout(time.Minute), scheduler.InQueue("mail"))
 
 type Accounts struct{ jobs scheduler.Client }
 
@@ -44,7 +44,7 @@ func _(ctx context.Context, serveHTTP func(*Accounts)) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 
-	s, err := scheduler.New(scheduler.WithDataDir("data"))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithDataDir("data"))
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func TestSignUp_SendsWelcome(t *testing.T) {
 }
 
 func resendWelcome(ctx context.Context, dataDir, email string) error {
-	jobs, err := remote.DialOwner(ctx, dataDir, remote.Config{})
+	jobs, err := remote.DialOwner(ctx, dataDir, remote.Config{Edition: 2027})
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func resendWelcome(ctx context.Context, dataDir, email string) error {
 
 func TestAdminCommand(t *testing.T) {
 	dir := t.TempDir()
-	s, err := scheduler.New(quiet, scheduler.WithDataDir(dir), remote.WithStandby(), scheduler.WithTasks(Welcome.Name()))
+	s, err := scheduler.New(scheduler.WithEdition(2027), quiet, scheduler.WithDataDir(dir), remote.WithStandby(), scheduler.WithTasks(Welcome.Name()))
 	if err == nil {
 		err = s.Start(t.Context())
 	}

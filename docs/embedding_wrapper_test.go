@@ -3,6 +3,7 @@ package docs_test
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
@@ -21,7 +22,7 @@ func (c tenantClient) Enqueue(ctx context.Context, call scheduler.Call) (schedul
 }
 
 func TestWrappedClient(t *testing.T) {
-	job := scheduler.NewJob[int]("sync")
+	job := scheduler.NewJob[int]("sync", scheduler.Timeout(time.Minute))
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		c := tenantClient{s, "acme"}
 		if _, err := job.Enqueue(t.Context(), c, 1, scheduler.Unique("k")); err != nil {
@@ -30,5 +31,5 @@ func TestWrappedClient(t *testing.T) {
 		if _, err := job.Find(t.Context(), c, "k", scheduler.ForTenant("acme")); err != nil {
 			t.Error(err)
 		}
-	}, apitest.ProductionRetention, scheduler.WithTasks("sync"))
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithTasks("sync"))
 }

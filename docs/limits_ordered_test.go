@@ -60,5 +60,5 @@ func TestDeliver_KeepsOrderThroughOutage(t *testing.T) {
 		if got, want := strings.Join(delivered, ", "), "zeta created, acme created, acme paid"; got != want {
 			t.Errorf("delivered %q, want %q", got, want)
 		}
-	}, append(opts, apitest.ProductionRetention)...)
+	}, append(opts, scheduler.WithEdition(2027), apitest.ProductionRetention)...)
 }

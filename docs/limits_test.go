@@ -5,13 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"os"
 	"time"
 
 	"github.com/escapement-go/scheduler"
 )
 
 // Sync updates a repository mirror.
-var Sync = scheduler.NewJob[string]("repo.sync")
+var Sync = scheduler.NewJob[string]("repo.sync", scheduler.Timeout(10*time.Minute))
 
 var syncStarted, syncRelease = make(chan string), make(chan struct{})
 
@@ -23,6 +24,8 @@ func syncRepo(_ context.Context, repo string) error {
 
 func Example_tenants() {
 	tenants, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithFunc(Sync, syncRepo),
 		scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{Limit: 5}), // defaults for all tenants
 		scheduler.WithTenant("pro", scheduler.Tenant{Weight: 4, Limit: 50}),
@@ -52,7 +55,15 @@ func Example_tenants() {
 
 func Example_limits() {
 	ctx := context.Background()
+	dir, err := os.MkdirTemp("", "docs")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithDataDir(dir),
 		scheduler.WithFunc(Sync, syncRepo),
 		// Up to 20 concurrent runs, one per repository.
 		scheduler.WithQueue("sync", scheduler.Queue{Limit: 20, KeyLimit: 1}),
@@ -119,7 +130,7 @@ func _() (scheduler.Option, scheduler.RunOption) {
 
 func Example_updateTenant() {
 	ctx := context.Background()
-	s, err := scheduler.New(scheduler.WithTenant("acme", scheduler.Tenant{Limit: 200}))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithTenant("acme", scheduler.Tenant{Limit: 200}))
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -7,11 +7,12 @@ import (
 	"fmt"
 	"log"
 	"os/exec"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 )
 
-var Convert = scheduler.NewJob[string]("convert")
+var Convert = scheduler.NewJob[string]("convert", scheduler.Timeout(time.Minute))
 
 func convert(ctx context.Context, file string) error {
 	run := scheduler.Current(ctx)
@@ -33,7 +34,7 @@ func printLog(ctx context.Context, s *scheduler.Scheduler, id scheduler.RunID) e
 
 func Example_logs() {
 	ctx := context.Background()
-	s, err := scheduler.New(scheduler.WithFunc(Convert, convert), quiet)
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithFunc(Convert, convert), quiet)
 	if err != nil {
 		log.Fatal(err)
 	}

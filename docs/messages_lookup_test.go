@@ -13,7 +13,7 @@ import (
 
 type DeliveryStatus struct{ Stage string }
 
-var Delivery = scheduler.NewJob[string]("delivery", scheduler.SharedTrace())
+var Delivery = scheduler.NewJob[string]("delivery", scheduler.Timeout(time.Minute), scheduler.SharedTrace())
 
 func followDelivery(ctx context.Context, s scheduler.Client, show func(DeliveryStatus)) error {
 	run, err := Delivery.Find(ctx, s, "order-4711")
@@ -39,7 +39,7 @@ func TestMessages_FindAndWatch(t *testing.T) {
 		if want := []string{"packed", "shipped"}; err != nil || !slices.Equal(stages, want) {
 			t.Errorf("got %q and error %v, want %q", stages, err, want)
 		}
-	}, apitest.ProductionRetention, scheduler.WithFunc(Delivery, func(ctx context.Context, _ string) error {
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(Delivery, func(ctx context.Context, _ string) error {
 		if err := scheduler.Publish(ctx, DeliveryStatus{"packed"}); err != nil {
 			return err
 		}

@@ -24,7 +24,7 @@ type Cart struct {
 }
 
 var (
-	Shopping = scheduler.NewTask[Cart, Cart]("shopping")
+	Shopping = scheduler.NewTask[Cart, Cart]("shopping", scheduler.Timeout(time.Minute))
 	AddItem  = scheduler.NewUpdate[CartItem, Cart]("add")
 )
 
@@ -70,7 +70,7 @@ func TestCart_RepliesToUpdates(t *testing.T) {
 		if _, err := AddItem.Call(ctx, s, id, item); !errors.Is(err, scheduler.ErrRunEnded) {
 			t.Errorf("got error %v, want ErrRunEnded", err)
 		}
-	}, apitest.ProductionRetention, scheduler.WithHandler(Shopping, fillCart))
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithHandler(Shopping, fillCart))
 }
 
 var (
@@ -136,5 +136,5 @@ func TestLongCart_HandlesMessagesInArrivalOrder(t *testing.T) {
 		if cart, err := run.Wait(ctx); len(cart.Items) != 2 || cart.Items[1].Quantity != 104 || err != nil {
 			t.Errorf("result = %v, %v; want the last two items", cart, err)
 		}
-	}, apitest.ProductionRetention, scheduler.WithHandler(Shopping, serveCart), schedulertest.CheckInputs(t))
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithHandler(Shopping, serveCart), schedulertest.CheckInputs(t))
 }

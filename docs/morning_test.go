@@ -59,7 +59,7 @@ func TestMorning_ReportsFailedAndSkippedTicks(t *testing.T) {
 		if !slices.Equal(alerts, want) {
 			t.Errorf("got %q, want %q", alerts, want)
 		}
-	}, apitest.ProductionRetention,
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention,
 		scheduler.WithCron("broken", "0 3 2 * *", func(context.Context) error { return scheduler.Permanent(errors.New("no connection")) }),
 		scheduler.WithCron("slow", "0 22-23 * * *", func(context.Context) error { time.Sleep(3 * time.Hour); return nil }, scheduler.Timeout(4*time.Hour)),
 		scheduler.WithCron("well", "0 4 * * *", func(context.Context) error { return nil }),

@@ -19,6 +19,7 @@ import (
 
 func TestBackupsAndCluster(t *testing.T) {
 	_, err := scheduler.New(
+		scheduler.WithEdition(2027),
 		scheduler.WithDataDir(t.TempDir()),
 		scheduler.WithBackups("/backup/scheduler", time.Hour, 48), // hourly, retaining 48
 		scheduler.WithCluster(cluster.Config{
@@ -58,7 +59,7 @@ func TestAuditLog(t *testing.T) {
 		if !strings.HasSuffix(out.String(), " ann pause queue payments the bank is down\n") {
 			t.Errorf("got %q, want the queue pause with its author and note", out.String())
 		}
-	}, apitest.ProductionRetention, scheduler.WithQueue("payments", scheduler.Queue{}))
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithQueue("payments", scheduler.Queue{}))
 }
 
 func printEvents(ctx context.Context, s *scheduler.Scheduler, w io.Writer) error {
@@ -73,7 +74,7 @@ func printEvents(ctx context.Context, s *scheduler.Scheduler, w io.Writer) error
 
 func TestFollow(t *testing.T) {
 	var out strings.Builder
-	mail := scheduler.NewJob[string]("mail.send")
+	mail := scheduler.NewJob[string]("mail.send", scheduler.Timeout(time.Minute))
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		s.Advance(time.Second) // let the subscription start
 		sent, err := mail.Enqueue(t.Context(), s, "ann")
@@ -83,7 +84,7 @@ func TestFollow(t *testing.T) {
 		if _, err := sent.Wait(t.Context()); err != nil { // otherwise shutdown may release the run before it starts
 			t.Fatal(err)
 		}
-	}, apitest.ProductionRetention, scheduler.WithFunc(mail, func(context.Context, string) error { return nil }),
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(mail, func(context.Context, string) error { return nil }),
 		scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error { return printEvents(ctx, s, &out) }))
 	if got := out.String(); !strings.Contains(got, " mail.send ") || !strings.HasSuffix(got, " succeeded succeeded\n") {
 		t.Errorf("got %q, want a succeeded event for mail.send", got)

@@ -4,12 +4,13 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 )
 
 // Train fits a model.
-var Train = scheduler.NewTask[string, string]("model.train", scheduler.Requires("gpu", "h100", "a100"), scheduler.Uses("gpu", 4))
+var Train = scheduler.NewTask[string, string]("model.train", scheduler.Timeout(12*time.Hour), scheduler.Requires("gpu", "h100", "a100"), scheduler.Uses("gpu", 4))
 
 func train(ctx context.Context, model string) (string, error) {
 	return fmt.Sprint(model, " on ", scheduler.Current(ctx).Units("gpu")), nil
@@ -17,6 +18,8 @@ func train(ctx context.Context, model string) (string, error) {
 
 func Example_placement() {
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithHandler(Train, train),
 		scheduler.WithLabel("gpu", "h100"),
 		scheduler.WithResource("gpu", 8),
@@ -49,7 +52,7 @@ func locked(ctx context.Context, s *scheduler.Scheduler) error {
 }
 
 func Example_lock() {
-	s, err := scheduler.New()
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir())
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -69,7 +72,7 @@ func canary(ctx context.Context, s *scheduler.Scheduler) error {
 }
 
 func Example_canary() {
-	s, err := scheduler.New(scheduler.WithHandler(Train, train), scheduler.WithLabel("version", "2.4"))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithHandler(Train, train), scheduler.WithLabel("version", "2.4"))
 	if err != nil {
 		log.Fatal(err)
 	}

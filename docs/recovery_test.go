@@ -16,8 +16,8 @@ import (
 )
 
 var (
-	invoice = scheduler.NewTask[string, string]("invoice.write")
-	mail    = scheduler.NewTask[string, string]("mail.send")
+	invoice = scheduler.NewTask[string, string]("invoice.write", scheduler.Timeout(time.Minute))
+	mail    = scheduler.NewTask[string, string]("mail.send", scheduler.Timeout(time.Minute))
 )
 
 // A company records external side effects, which survive a restore.
@@ -295,7 +295,7 @@ func restoreTo(back time.Time) error {
 }
 
 func cancelMails(ctx context.Context) (int, error) {
-	s, err := scheduler.New(scheduler.WithDataDir("data"), scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks("mail.send"))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithDataDir("data"), scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks("mail.send"))
 	if err != nil {
 		return 0, err
 	}
@@ -315,6 +315,7 @@ func TestRecovery_OffsiteSnippetIsValid(t *testing.T) {
 
 	// New contacts nothing, and the scheduler is never started.
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
 		scheduler.WithDataDir("data"),
 		offsite.WithBackups(offsite.Config{URL: "s3://backups/payroll?endpoint=https://s3.example.com"}),
 		scheduler.WithAutoRestore(),

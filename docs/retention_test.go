@@ -10,8 +10,8 @@ import (
 var _ = func() {
 	scheduler.WithRetention(scheduler.Retention{MaxAge: 24 * time.Hour, FailedMaxAge: 30 * 24 * time.Hour, MaxRuns: 1_000_000, MaxBytes: 8 << 30})
 
-	payroll := scheduler.NewJob[string]("payroll", scheduler.Retain(400*24*time.Hour))
-	ping := scheduler.NewJob[string]("ping", scheduler.Retain(time.Hour), scheduler.RetainFailed(72*time.Hour))
+	payroll := scheduler.NewJob[string]("payroll", scheduler.Timeout(time.Hour), scheduler.Retain(400*24*time.Hour))
+	ping := scheduler.NewJob[string]("ping", scheduler.Timeout(10*time.Second), scheduler.Retain(time.Hour), scheduler.RetainFailed(72*time.Hour))
 	_, _ = payroll, ping
 }
 

@@ -28,7 +28,7 @@ func outcomeOf(response *http.Response) error {
 }
 
 func TestOutcomeOf_ControlsRetries(t *testing.T) {
-	fetch := scheduler.NewJob[int]("report.fetch", scheduler.Retry(scheduler.Backoff{Attempts: 3}))
+	fetch := scheduler.NewJob[int]("report.fetch", scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{Attempts: 3}))
 	for _, c := range []struct {
 		status   int
 		finished bool
@@ -51,7 +51,7 @@ func TestOutcomeOf_ControlsRetries(t *testing.T) {
 				if finished := !run.Finished.IsZero(); err != nil || finished != c.finished || run.Failures != c.failures {
 					t.Errorf("got finished %v, %d failures and error %v; want %v and %d", finished, run.Failures, err, c.finished, c.failures)
 				}
-			}, apitest.ProductionRetention, scheduler.WithFunc(fetch, func(_ context.Context, status int) error {
+			}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(fetch, func(_ context.Context, status int) error {
 				return outcomeOf(&http.Response{StatusCode: status, Status: http.StatusText(status)})
 			}))
 		})

@@ -12,9 +12,10 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-var PollMailbox = scheduler.NewJob[string]("mailbox.poll")
+var PollMailbox = scheduler.NewJob[string]("mailbox.poll", scheduler.Timeout(time.Minute))
 
 var WatchMailbox = scheduler.NewJob[string]("mailbox.watch",
+	scheduler.Timeout(time.Minute),
 	scheduler.Retry(scheduler.Backoff{Attempts: scheduler.Unlimited, Max: time.Minute}))
 
 // failEveryOther returns a handler that alternates between result and an error.
@@ -34,7 +35,7 @@ func TestRepeat_ScheduleOutlivesErrors(t *testing.T) {
 		if got := calls.Load(); got < 100 {
 			t.Errorf("got %d calls, want a round and its retry about every minute", got)
 		}
-	}, apitest.ProductionRetention, scheduler.WithFunc(PollMailbox, failEveryOther(&calls, nil)),
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(PollMailbox, failEveryOther(&calls, nil)),
 		scheduler.WithSchedule("poll support", scheduler.After(time.Minute), PollMailbox.With("support")),
 	)
 }
@@ -53,7 +54,7 @@ func TestLongRepeat_SnoozeNeedsUnlimitedAttempts(t *testing.T) {
 		if got := unlimited.Load(); got < 90 {
 			t.Errorf("unlimited attempts: got %d calls, want at least one per minute", got)
 		}
-	}, apitest.ProductionRetention,
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention,
 		scheduler.WithFunc(PollMailbox, failEveryOther(&limited, scheduler.Snooze(time.Minute))),
 		scheduler.WithFunc(WatchMailbox, failEveryOther(&unlimited, scheduler.Snooze(time.Minute))))
 }

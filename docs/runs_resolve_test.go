@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
@@ -11,7 +12,7 @@ import (
 )
 
 func TestResolveByHand(t *testing.T) {
-	transfer := scheduler.NewTask[int, string]("transfer", scheduler.AtMostOnce())
+	transfer := scheduler.NewTask[int, string]("transfer", scheduler.Timeout(time.Minute), scheduler.AtMostOnce())
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		ctx := t.Context()
 		run, err := transfer.Enqueue(ctx, s, 100)
@@ -22,5 +23,5 @@ func TestResolveByHand(t *testing.T) {
 		if got, _ := run.Wait(ctx); got != "TX-4711" || err != nil {
 			t.Errorf("got %q, %v; want the resolved result", got, err)
 		}
-	}, apitest.ProductionRetention, scheduler.WithHandler(transfer, func(context.Context, int) (string, error) { return "", errors.New("no answer") }))
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithHandler(transfer, func(context.Context, int) (string, error) { return "", errors.New("no answer") }))
 }

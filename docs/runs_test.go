@@ -42,7 +42,7 @@ func pay(_ context.Context, card Card, _ string) (Receipt, error) {
 	return Receipt{"paid with " + card.Number}, nil
 }
 
-var Transfer = scheduler.NewTask[Card, Receipt]("bank.transfer", scheduler.AtMostOnce())
+var Transfer = scheduler.NewTask[Card, Receipt]("bank.transfer", scheduler.Timeout(time.Minute), scheduler.AtMostOnce())
 
 // Recipients is a list of addresses. Earlier releases used a single string.
 type Recipients []string
@@ -64,7 +64,7 @@ func Example_inputOfAnotherType() {
 		oldMail struct{ To string }
 		newMail struct{ To Recipients }
 	)
-	s, err := scheduler.New(quiet, scheduler.WithFunc(scheduler.NewJob[newMail]("mail"), func(_ context.Context, m newMail) error {
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), quiet, scheduler.WithFunc(scheduler.NewJob[newMail]("mail", scheduler.Timeout(time.Minute)), func(_ context.Context, m newMail) error {
 		fmt.Printf("%q\n", m.To)
 		return nil
 	}))
@@ -95,8 +95,10 @@ func Example_inputOfAnotherType() {
 
 func Example_middleware() {
 	ctx := context.Background()
-	refund := scheduler.NewTask[Card, Receipt]("refund")
+	refund := scheduler.NewTask[Card, Receipt]("refund", scheduler.Timeout(time.Minute))
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithHandler(refund, charge), quiet,
 		scheduler.WithMiddleware(func(ctx context.Context, next func(ctx context.Context) error) error {
 			err := next(ctx)
@@ -127,13 +129,15 @@ func Example_middleware() {
 type Vector []float32
 
 // Embed computes a text embedding.
-var Embed = scheduler.NewTask[string, Vector]("embed")
+var Embed = scheduler.NewTask[string, Vector]("embed", scheduler.Timeout(time.Minute))
 
 func embedding(model interface {
 	Embed(ctx context.Context, texts []string) ([]Vector, error)
 },
 ) (*scheduler.Scheduler, error) {
 	return scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithBatch(Embed, 32, 20*time.Millisecond, func(ctx context.Context, texts []string) ([]Vector, error) {
 			return model.Embed(ctx, texts) // one result per input
 		}),
@@ -145,6 +149,8 @@ var _ = embedding
 func Example_runs() {
 	ctx := context.Background()
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithHandler(Charge, charge),
 		scheduler.WithQueue("payments", scheduler.Queue{Limit: 20}), // at most 20 concurrent runs
 	)
@@ -193,7 +199,7 @@ func Example_runs() {
 
 func Example_failures() {
 	ctx := context.Background()
-	s, err := scheduler.New(scheduler.WithHandler(Charge, charge), quiet)
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithHandler(Charge, charge), quiet)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -221,6 +227,8 @@ var alert = func(text string) { fmt.Println(text) }
 
 func Example_alerts() {
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithOnFailed(func(ctx context.Context, r scheduler.Run) {
 			if r.FailedInARow <= 1 { // first failure of a schedule, or 0 for an enqueued run
 				alert(r.Task + " failed: " + r.Error)
@@ -305,7 +313,7 @@ func importRow(_ context.Context, name string, row int) error {
 
 func Example_checkpoint() {
 	ctx := context.Background()
-	s, err := scheduler.New(scheduler.WithFunc(Import, importFile), quiet)
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithFunc(Import, importFile), quiet)
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -50,7 +50,7 @@ func TestOncePerMonth_MatchesReferenceExamples(t *testing.T) {
 				advanceTo(time.January, c.setOn)
 				set(c.newDay)
 				advanceTo(time.March, 1)
-			}, record, apitest.ProductionRetention)
+			}, record, scheduler.WithEdition(2027), apitest.ProductionRetention)
 
 			if !slices.Equal(got, c.want) {
 				t.Errorf("billed %q, want %q", got, c.want)

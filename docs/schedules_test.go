@@ -21,7 +21,7 @@ import (
 
 type Email struct{ To string }
 
-var SendEmail = scheduler.NewTask[Email, string]("email.send")
+var SendEmail = scheduler.NewTask[Email, string]("email.send", scheduler.Timeout(time.Minute))
 
 func send(_ context.Context, e Email) (string, error) { return "sent to " + e.To, nil }
 
@@ -35,12 +35,12 @@ func Example_schedules() {
 	}
 	defer os.RemoveAll(dir)
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
 		scheduler.WithDataDir(dir),
 		scheduler.WithZone("Europe/Berlin"),
 		scheduler.WithCron("clean-up", "0 3 * * *", cleanUp), // a plain func(ctx) error
 		scheduler.WithHandler(SendEmail, send),
-		scheduler.WithSchedule("digest", scheduler.Cron("0 9 * * MON-FRI"), SendEmail.With(Email{To: "team@example.com"}),
-			scheduler.Timeout(time.Minute)),
+		scheduler.WithSchedule("digest", scheduler.Cron("0 9 * * MON-FRI"), SendEmail.With(Email{To: "team@example.com"})),
 	)
 	if err != nil {
 		log.Fatal(err)
@@ -134,7 +134,7 @@ func TestDocs_ShowTestedYAML(t *testing.T) {
 	}
 }
 
-var Report = scheduler.NewJob[string]("report")
+var Report = scheduler.NewJob[string]("report", scheduler.Timeout(time.Minute))
 
 func report(ctx context.Context, team string) error {
 	run := scheduler.Current(ctx)
@@ -151,7 +151,7 @@ func sendReport(_ context.Context, team string, from, to time.Time) error {
 func TestSince(t *testing.T) {
 	reports = nil // reset for -count
 	synctest.Test(t, func(t *testing.T) {
-		s, err := scheduler.New(scheduler.WithFunc(Report, report),
+		s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithFunc(Report, report),
 			scheduler.WithSchedule("report", scheduler.Cron("0 6 * * *"), Report.With("sales")))
 		if err != nil {
 			t.Fatal(err)
@@ -179,7 +179,7 @@ func TestSince(t *testing.T) {
 
 type Customer struct{ ID string }
 
-var Bill = scheduler.NewJob[Customer]("bill")
+var Bill = scheduler.NewJob[Customer]("bill", scheduler.Timeout(time.Minute))
 
 func bill(ctx context.Context, customer Customer) error {
 	run := scheduler.Current(ctx)
@@ -204,6 +204,6 @@ func TestBill_OnlyCompletedDays(t *testing.T) {
 		if !paid["ny 2026-03-07"] || paid["ny 2026-03-08"] {
 			t.Errorf("billed %v on the 8th, want the days before it", paid)
 		}
-	}, apitest.ProductionRetention, scheduler.WithFunc(Bill, bill), scheduler.WithSchedule("bill",
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(Bill, bill), scheduler.WithSchedule("bill",
 		scheduler.Cron("30 2 * * *", scheduler.Zone("America/New_York")), Bill.With(Customer{ID: "ny"})))
 }

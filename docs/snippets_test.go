@@ -39,17 +39,16 @@ var _ = func(ctx context.Context, s *scheduler.Scheduler, visa, amex Card) ([]sc
 	return ids, err
 }
 
-var _ = func() (*scheduler.Scheduler, error) {
-	s, err := scheduler.New(scheduler.WithDataDir("data"), scheduler.WithCrashReports())
-	return s, err
+var _ = []scheduler.Option{
+	scheduler.WithCrashReports(),
 }
 
 // workflows.md
 
 var (
-	StartServer = scheduler.NewTask[string, string]("server.start")
-	StopServer  = scheduler.NewTask[string, string]("server.stop")
-	RunTests    = scheduler.NewTask[string, string]("server.test")
+	StartServer = scheduler.NewTask[string, string]("server.start", scheduler.Timeout(time.Minute))
+	StopServer  = scheduler.NewTask[string, string]("server.stop", scheduler.Timeout(time.Minute))
+	RunTests    = scheduler.NewTask[string, string]("server.test", scheduler.Timeout(time.Minute))
 )
 
 func startTrial(ctx context.Context, _ string) (string, error) {
@@ -87,9 +86,10 @@ var _ = func(ctx context.Context, s *scheduler.Scheduler) (int, error) {
 
 // operations.md
 
-var _ = func(codec scheduler.Codec) (*scheduler.Scheduler, error) {
-	s, err := scheduler.New(scheduler.WithDataDir("data"), scheduler.WithCodec(codec))
-	return s, err
+var _ = func(codec scheduler.Codec) []scheduler.Option {
+	return []scheduler.Option{
+		scheduler.WithCodec(codec),
+	}
 }
 
 // console.md
@@ -110,8 +110,8 @@ var _ = func(w http.ResponseWriter, err error) {
 }
 
 var (
-	Newsletter = scheduler.NewJob[string]("newsletter", scheduler.InQueue("bulk"), scheduler.Priority(scheduler.Low))
-	Reset      = scheduler.NewJob[string]("reset", scheduler.Priority(scheduler.High))
+	Newsletter = scheduler.NewJob[string]("newsletter", scheduler.Timeout(time.Minute), scheduler.InQueue("bulk"), scheduler.Priority(scheduler.Low))
+	Reset      = scheduler.NewJob[string]("reset", scheduler.Timeout(time.Minute), scheduler.Priority(scheduler.High))
 )
 
 var _ = func(ctx context.Context, s *scheduler.Scheduler) error {
@@ -135,8 +135,8 @@ var _ = func(ctx context.Context) []int {
 }
 
 var (
-	Tune    = scheduler.NewJob[string]("model.tune", scheduler.Uses("gpu", 8), scheduler.Preemptible())
-	Predict = scheduler.NewJob[string]("model.predict", scheduler.Uses("gpu", 1), scheduler.Priority(scheduler.Critical))
+	Tune    = scheduler.NewJob[string]("model.tune", scheduler.Timeout(12*time.Hour), scheduler.Uses("gpu", 8), scheduler.Preemptible())
+	Predict = scheduler.NewJob[string]("model.predict", scheduler.Timeout(time.Minute), scheduler.Uses("gpu", 1), scheduler.Priority(scheduler.Critical))
 )
 
 // cluster.md
@@ -171,7 +171,7 @@ var _ = func(mux *http.ServeMux) (*scheduler.Scheduler, error) {
 	}
 	mux.Handle("GET /metrics", promhttp.Handler())
 	provider := metric.NewMeterProvider(metric.WithReader(exporter), metric.WithCardinalityLimit(0))
-	return scheduler.New(scheduler.WithMeterProvider(provider))
+	return scheduler.New(scheduler.WithEdition(2027), scheduler.WithDataDir("data"), scheduler.WithMeterProvider(provider))
 }
 
 // calendars.md

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
@@ -16,7 +17,7 @@ import (
 
 var Tokens = scheduler.NewStream[string]("tokens")
 
-var AnswerQuestion = scheduler.NewTask[string, string]("answer-question")
+var AnswerQuestion = scheduler.NewTask[string, string]("answer-question", scheduler.Timeout(time.Minute))
 
 func askModel(context.Context, string) iter.Seq[string] {
 	return strings.SplitAfterSeq("it depends\n", " ")
@@ -77,5 +78,5 @@ func TestStreams_ReaderDiscardsFailedAttempt(t *testing.T) {
 		if err := printTokens(ctx, s, run); err != nil || string(text) != "it depends\n" {
 			t.Errorf("read %q, %v; want the second attempt's answer", text, err)
 		}
-	}, apitest.ProductionRetention, scheduler.WithHandler(AnswerQuestion, flaky))
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithHandler(AnswerQuestion, flaky))
 }

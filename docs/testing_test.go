@@ -24,7 +24,7 @@ func TestInvoices(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		s.Advance(3 * 24 * time.Hour)
 		s.WantRuns(t, "invoices", 3)
-	}, scheduler.WithCron("invoices", "0 6 * * *", sendInvoices))
+	}, scheduler.WithEdition(2027), scheduler.WithCron("invoices", "0 6 * * *", sendInvoices))
 }
 
 // record exports two days of scheduling decisions and returns the file's path.
@@ -41,7 +41,7 @@ func record(t *testing.T) (night string) {
 		if err := errors.Join(err, f.Close()); err != nil {
 			t.Fatal(err)
 		}
-	}, apitest.ProductionRetention, scheduler.WithCron("invoices", "0 6 * * *", sendInvoices), scheduler.WithDataDir("data"), scheduler.WithBackups(t.TempDir(), time.Hour, 72))
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithCron("invoices", "0 6 * * *", sendInvoices), scheduler.WithDataDir("data"), scheduler.WithBackups(t.TempDir(), time.Hour, 72))
 	return night
 }
 
@@ -82,17 +82,17 @@ func TestOutage(t *testing.T) {
 		if len(paid) != 4 {
 			t.Errorf("billed %v, want four days", paid)
 		}
-	}, scheduler.WithDataDir("data"), scheduler.WithFunc(Bill, bill),
+	}, scheduler.WithEdition(2027), scheduler.WithDataDir("data"), scheduler.WithFunc(Bill, bill),
 		scheduler.WithSchedule("bill", scheduler.Cron("0 6 * * *"), Bill.With(Customer{ID: "4711"})))
 }
 
 func TestWelcome(t *testing.T) {
-	newcomer := scheduler.NewJob[string]("welcome")
+	newcomer := scheduler.NewJob[string]("welcome", scheduler.Timeout(time.Minute))
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		if _, err := newcomer.Enqueue(t.Context(), s, "a@example.com"); err != nil {
 			t.Fatal(err)
 		}
 		s.Advance(time.Minute)
 		s.WantRuns(t, "email.send", 1)
-	}, apitest.ProductionRetention, scheduler.WithFunc(newcomer, welcome), scheduler.WithHandler(SendEmail, send))
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(newcomer, welcome), scheduler.WithHandler(SendEmail, send))
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	pb "go.opentelemetry.io/proto/otlp/common/v1"
 	"google.golang.org/protobuf/encoding/protojson"
@@ -24,7 +25,7 @@ func (p *Proto[M]) UnmarshalJSON(data []byte) error {
 	return protojson.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(data, p.Message)
 }
 
-var Record = scheduler.NewTask[Proto[*pb.AnyValue], int64]("record")
+var Record = scheduler.NewTask[Proto[*pb.AnyValue], int64]("record", scheduler.Timeout(time.Minute))
 
 func TestValues_Protobuf(t *testing.T) {
 	const large = 1<<53 + 1

@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-var Thumbnail = scheduler.NewTask[string, string]("thumbnail")
+var Thumbnail = scheduler.NewTask[string, string]("thumbnail", scheduler.Timeout(time.Minute))
 
 func thumbnail(_ context.Context, image string) (string, error) { return "small " + image, nil }
 
@@ -25,7 +25,7 @@ func _(ctx context.Context, creds credentials.TransportCredentials) error {
 	w, err := remote.NewWorker(remote.Config{
 		Addresses: []string{"dns:///nodes.internal:7443"},
 		Dial:      []grpc.DialOption{grpc.WithTransportCredentials(creds)},
-	}, scheduler.WithHandler(Thumbnail, thumbnail), scheduler.WithConcurrency(8))
+	}, scheduler.WithEdition(2027), scheduler.WithHandler(Thumbnail, thumbnail), scheduler.WithConcurrency(8))
 	if err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func _(ctx context.Context, creds credentials.TransportCredentials) error {
 }
 
 func _(ctx context.Context, dial []grpc.DialOption) error {
-	c, err := remote.NewClient(remote.Config{Addresses: []string{"dns:///nodes.internal:7443"}, Dial: dial})
+	c, err := remote.NewClient(remote.Config{Addresses: []string{"dns:///nodes.internal:7443"}, Dial: dial, Edition: 2027})
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func _(ctx context.Context, dial []grpc.DialOption) error {
 
 type Reading struct{ Celsius float64 }
 
-var Measure = scheduler.NewTask[string, Reading]("measure")
+var Measure = scheduler.NewTask[string, Reading]("measure", scheduler.Timeout(time.Minute))
 
 func measure(context.Context, string) (Reading, error) { return Reading{21.5}, nil }
 
@@ -62,7 +62,7 @@ func _(ctx context.Context, dial []grpc.DialOption) error {
 		Dial:      dial,
 		Patience:  time.Hour,         // keep leases this long while disconnected
 		Dir:       "/var/lib/sensor", // persists the worker's name and undelivered results
-	}, scheduler.WithHandler(Measure, measure))
+	}, scheduler.WithEdition(2027), scheduler.WithHandler(Measure, measure))
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func _(ctx context.Context, server *grpc.Server, hub *scheduler.Scheduler, addre
 	ship := func(context.Context, Order) (string, error) { return "shipped", nil }
 	remote.Register(server, hub, remote.AcceptSites("sites"))
 
-	site, err := scheduler.New(scheduler.WithDataDir("data"), scheduler.WithHandler(Ship, ship),
+	site, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithDataDir("data"), scheduler.WithHandler(Ship, ship),
 		remote.WithHub(remote.Config{Addresses: addresses, Dial: dial, Name: "berlin"}))
 	if err != nil {
 		return err

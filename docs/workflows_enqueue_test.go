@@ -19,7 +19,7 @@ func enqueueReceipt(ctx context.Context, to string) error {
 
 func TestEnqueueReceipt_CreatesOneRun(t *testing.T) {
 	const to = "ann@example.com"
-	order := scheduler.NewJob[bool]("order")
+	order := scheduler.NewJob[bool]("order", scheduler.Timeout(time.Minute))
 	handler := func(ctx context.Context, interrupt bool) error {
 		if err := enqueueReceipt(ctx, to); err != nil {
 			return err
@@ -42,7 +42,7 @@ func TestEnqueueReceipt_CreatesOneRun(t *testing.T) {
 				if got := sent.Load(); got != 1 {
 					t.Errorf("sent %d receipts, want 1", got)
 				}
-			}, apitest.ProductionRetention, scheduler.WithFunc(order, handler),
+			}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(order, handler),
 				scheduler.WithHandler(SendEmail, func(context.Context, Email) (string, error) {
 					sent.Add(1)
 					return "", nil

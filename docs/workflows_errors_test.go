@@ -3,6 +3,7 @@ package docs_test
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
@@ -29,7 +30,7 @@ func payOrInvoice(ctx context.Context, card string) (string, error) {
 }
 
 func TestWorkflows_BranchOnAnError(t *testing.T) {
-	task := scheduler.NewTask[string, string]("pay or invoice")
+	task := scheduler.NewTask[string, string]("pay or invoice", scheduler.Timeout(time.Minute))
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		run, err := task.Enqueue(t.Context(), s, "expired")
 		if err != nil {
@@ -38,5 +39,5 @@ func TestWorkflows_BranchOnAnError(t *testing.T) {
 		if got, err := run.Wait(t.Context()); got != "invoice sent: expired_card" || err != nil {
 			t.Errorf("Wait = %q, %v, want an invoice", got, err)
 		}
-	}, apitest.ProductionRetention, scheduler.WithHandler(task, payOrInvoice), scheduler.WithHandler(Pay, authorize), schedulertest.ForceReplay(t))
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithHandler(task, payOrInvoice), scheduler.WithHandler(Pay, authorize), schedulertest.ForceReplay(t))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-var PayAll = scheduler.NewTask[map[string]string, []string]("pay all")
+var PayAll = scheduler.NewTask[map[string]string, []string]("pay all", scheduler.Timeout(time.Minute))
 
 func payAll(ctx context.Context, cards map[string]string) ([]string, error) {
 	var payments []scheduler.Future[string]

@@ -24,7 +24,7 @@ func announce(ctx context.Context, order scheduler.RunID) error {
 var ImportLarge = scheduler.NewJob[string]("import large file", scheduler.HeartbeatTimeout(time.Minute))
 
 func TestWorkflows_ReplayHelpers(t *testing.T) {
-	task := scheduler.NewJob[scheduler.RunID]("announce")
+	task := scheduler.NewJob[scheduler.RunID]("announce", scheduler.Timeout(time.Minute))
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		order, err := ImportLarge.Enqueue(t.Context(), s, "file", scheduler.In(time.Hour))
 		if err != nil {
@@ -37,5 +37,5 @@ func TestWorkflows_ReplayHelpers(t *testing.T) {
 		if got, _ := s.Get(t.Context(), order.ID()); err != nil || len(got.UnreadSignals) != 1 {
 			t.Errorf("got %d signals and error %v, want one signal", len(got.UnreadSignals), err)
 		}
-	}, apitest.ProductionRetention, scheduler.WithFunc(task, announce), scheduler.WithFunc(ImportLarge, importFile), schedulertest.ForceReplay(t))
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(task, announce), scheduler.WithFunc(ImportLarge, importFile), schedulertest.ForceReplay(t))
 }

@@ -11,6 +11,7 @@ import (
 )
 
 var FulfillOrder = scheduler.NewTask[Order, string]("fulfill order",
+	scheduler.Timeout(time.Minute),
 	scheduler.StrictRetry(), scheduler.PauseOnFailure(24*time.Hour))
 
 func retryIfSafe(ctx context.Context, s *scheduler.Scheduler, id scheduler.RunID) error {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -22,10 +23,10 @@ type CardCharge struct{ Card, Key string }
 
 // The guide's first workflow and its steps.
 var (
-	Fulfill = scheduler.NewTask[Order, string]("fulfill", scheduler.StrictRetry())
-	Pay     = scheduler.NewTask[string, string]("pay")    // takes a card, returns a payment ID
-	Refund  = scheduler.NewTask[string, string]("refund") // takes a payment ID
-	Ship    = scheduler.NewTask[Order, string]("ship")
+	Fulfill = scheduler.NewTask[Order, string]("fulfill", scheduler.Timeout(time.Minute), scheduler.StrictRetry())
+	Pay     = scheduler.NewTask[string, string]("pay", scheduler.Timeout(time.Minute))    // takes a card, returns a payment ID
+	Refund  = scheduler.NewTask[string, string]("refund", scheduler.Timeout(time.Minute)) // takes a payment ID
+	Ship    = scheduler.NewTask[Order, string]("ship", scheduler.Timeout(time.Minute))
 )
 
 func fulfill(ctx context.Context, o Order) (string, error) {
@@ -39,28 +40,28 @@ func fulfill(ctx context.Context, o Order) (string, error) {
 
 // Other tasks used as steps.
 var (
-	Debit   = scheduler.NewTask[CardCharge, string]("debit")
-	Wallet  = scheduler.NewTask[Order, string]("wallet")
-	Courier = scheduler.NewTask[Order, string]("courier")
-	Remind  = scheduler.NewTask[string, string]("remind")
-	Deploy  = scheduler.NewTask[string, string]("deploy")
-	Load    = scheduler.NewTask[string, string]("load")
-	Export  = scheduler.NewTask[string, string]("export")
-	Clean   = scheduler.NewTask[string, string]("clean")
-	Archive = scheduler.NewTask[string, string]("archive")
-	Summary = scheduler.NewTask[string, string]("summary")
+	Debit   = scheduler.NewTask[CardCharge, string]("debit", scheduler.Timeout(time.Minute))
+	Wallet  = scheduler.NewTask[Order, string]("wallet", scheduler.Timeout(time.Minute))
+	Courier = scheduler.NewTask[Order, string]("courier", scheduler.Timeout(time.Minute))
+	Remind  = scheduler.NewTask[string, string]("remind", scheduler.Timeout(time.Minute))
+	Deploy  = scheduler.NewTask[string, string]("deploy", scheduler.Timeout(time.Minute))
+	Load    = scheduler.NewTask[string, string]("load", scheduler.Timeout(time.Minute))
+	Export  = scheduler.NewTask[string, string]("export", scheduler.Timeout(time.Minute))
+	Clean   = scheduler.NewTask[string, string]("clean", scheduler.Timeout(time.Minute))
+	Archive = scheduler.NewTask[string, string]("archive", scheduler.Timeout(time.Minute))
+	Summary = scheduler.NewTask[string, string]("summary", scheduler.Timeout(time.Minute))
 )
 
 // Other workflows.
 var (
-	LoadAll  = scheduler.NewTask[[]string, []string]("load all")
-	Checkout = scheduler.NewTask[Order, string]("checkout")
-	Release  = scheduler.NewTask[string, string]("release")
-	Payment  = scheduler.NewTask[string, string]("payment")
-	Purchase = scheduler.NewTask[Order, string]("purchase")
-	Account  = scheduler.NewJob[int]("account")
-	Dispatch = scheduler.NewTask[Order, string]("dispatch")
-	Nightly  = scheduler.NewTask[string, string]("nightly")
+	LoadAll  = scheduler.NewTask[[]string, []string]("load all", scheduler.Timeout(time.Minute))
+	Checkout = scheduler.NewTask[Order, string]("checkout", scheduler.Timeout(time.Minute))
+	Release  = scheduler.NewTask[string, string]("release", scheduler.Timeout(time.Minute))
+	Payment  = scheduler.NewTask[string, string]("payment", scheduler.Timeout(time.Minute))
+	Purchase = scheduler.NewTask[Order, string]("purchase", scheduler.Timeout(time.Minute))
+	Account  = scheduler.NewJob[int]("account", scheduler.Timeout(time.Minute))
+	Dispatch = scheduler.NewTask[Order, string]("dispatch", scheduler.Timeout(time.Minute))
+	Nightly  = scheduler.NewTask[string, string]("nightly", scheduler.Timeout(time.Minute))
 )
 
 func chargeCard(_ context.Context, card string) (string, error) { return "payment by " + card, nil }
@@ -71,7 +72,15 @@ func shipOrder(_ context.Context, o Order) (string, error) { return "shipped " +
 
 func Example_workflow() {
 	ctx := context.Background()
+	dir, err := os.MkdirTemp("", "docs")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithDataDir(dir),
 		scheduler.WithHandler(Fulfill, fulfill),
 		scheduler.WithHandler(Pay, chargeCard),
 		scheduler.WithHandler(Refund, refundPayment),
@@ -230,7 +239,7 @@ func TestPayment_RefundsAfterRestart(t *testing.T) {
 		if err != nil || len(keys) != 3 || len(slices.Compact(slices.Clone(keys))) != 1 {
 			t.Errorf("got keys %q and error %v, want two debits and a refund with one key", keys, err)
 		}
-	}, apitest.ProductionRetention,
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention,
 		scheduler.WithHandler(Purchase, func(ctx context.Context, o Order) (string, error) {
 			locked := scheduler.Needs(Load.Step(ctx, "lock", ""))
 			Load.Step(ctx, "unlock", "", locked, scheduler.Finally())
@@ -333,11 +342,12 @@ func runShop(t *testing.T, test func(*testing.T, *fakeShop), opts ...scheduler.O
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		shop.s = s
 		test(t, shop)
-	}, append(slices.Concat(shop.options(), opts), apitest.ProductionRetention, schedulertest.ForceReplay(t))...)
+	}, append(slices.Concat(shop.options(), opts), scheduler.WithEdition(2027), apitest.ProductionRetention, schedulertest.ForceReplay(t))...)
 }
 
 func (f *fakeShop) options() []scheduler.Option {
 	opts := []scheduler.Option{
+		scheduler.WithEdition(2027),
 		scheduler.WithHandler(Fulfill, fulfill),
 		scheduler.WithHandler(LoadAll, loadAll),
 		scheduler.WithHandler(Checkout, checkout),
@@ -349,7 +359,7 @@ func (f *fakeShop) options() []scheduler.Option {
 		scheduler.WithGraph(Nightly, nightly),
 	}
 	for _, task := range []interface{ Name() string }{Pay, Debit, Refund, Wallet, Ship, Courier, Remind, Deploy, Load, Export, Clean, Archive, Summary} {
-		opts = append(opts, scheduler.WithHandler(scheduler.NewTask[any, string](task.Name()), f.handle))
+		opts = append(opts, scheduler.WithHandler(scheduler.NewTask[any, string](task.Name(), scheduler.Timeout(time.Minute)), f.handle))
 	}
 	return opts
 }

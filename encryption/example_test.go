@@ -13,6 +13,7 @@ import (
 // The variable holds a key from age-keygen, followed by any earlier ones.
 func ExampleWithBackupKeys() { //nolint:testableexamples // needs a key
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
 		scheduler.WithDataDir("data"),
 		scheduler.WithBackups("backups", time.Hour, 48),
 		encryption.WithBackupKeys(os.Getenv("ESCAPEMENT_BACKUP_KEYS")),

@@ -15,6 +15,7 @@ import (
 // The credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
 func ExampleWithBackups() { //nolint:testableexamples // needs an object store
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
 		scheduler.WithDataDir("data"),
 		offsite.WithBackups(offsite.Config{
 			URL:       "s3://backups/payroll?endpoint=https://s3.example.com",

@@ -1,7 +1,7 @@
 // Package outbox implements the transactional outbox pattern: it enqueues runs in
 // your database transaction, so they exist if and only if it commits.
 //
-//	var Box = outbox.New(outbox.Postgres)
+//	var Box = outbox.New(outbox.Postgres, outbox.Edition(2027))
 //
 //	id, err := Box.Enqueue(ctx, tx, SendInvoice.With(invoice))
 //	err = tx.Commit()

@@ -17,7 +17,7 @@ type Export struct {
 
 func Example() {
 	ctx := context.Background()
-	s, err := scheduler.New()
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir())
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -34,8 +34,8 @@ func ExampleRecover() {
 
 // runNode leaves a data directory with one pending run.
 func runNode(ctx context.Context, dir string) error {
-	payroll := scheduler.NewTask[string, string]("payroll")
-	s, err := scheduler.New(scheduler.WithDataDir(dir), scheduler.WithNodeID("a"), scheduler.WithTasks(payroll.Name()))
+	payroll := scheduler.NewTask[string, string]("payroll", scheduler.Timeout(time.Hour))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithDataDir(dir), scheduler.WithNodeID("a"), scheduler.WithTasks(payroll.Name()))
 	if err != nil {
 		return err
 	}

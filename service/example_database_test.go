@@ -30,7 +30,7 @@ func ExampleParts() { //nolint:testableexamples // it runs until a signal arrive
 	})
 }
 
-var Settle = scheduler.NewJob[string]("settle")
+var Settle = scheduler.NewJob[string]("settle", scheduler.Timeout(time.Minute))
 
 func billing(db *sql.DB) service.Parts {
 	settle := func(ctx context.Context, id string) error {
@@ -38,7 +38,7 @@ func billing(db *sql.DB) service.Parts {
 		return err
 	}
 	return service.Parts{
-		Handlers: []scheduler.Option{scheduler.WithFunc(Settle, settle)},
+		Handlers: []scheduler.Option{scheduler.WithEdition(2027), scheduler.WithFunc(Settle, settle)},
 		Setup: func(_ context.Context, p *service.Process) error {
 			p.Mux.HandleFunc("POST /invoices/{id}/settle", func(w http.ResponseWriter, r *http.Request) {
 				if _, err := Settle.Enqueue(r.Context(), p.Client, r.PathValue("id")); err != nil {

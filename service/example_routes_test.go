@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/service"
 )
 
@@ -14,7 +15,7 @@ func ExampleProcess_consolePath() { //nolint:testableexamples // it runs until a
 		p.Mux.Handle("/", http.FileServer(http.Dir("public")))
 		return nil
 	}
-	service.Main(context.Background(), service.App{Name: "billing", Setup: setup})
+	service.Main(context.Background(), service.App{Name: "billing", Handlers: []scheduler.Option{scheduler.WithEdition(2027)}, Setup: setup})
 }
 
 func ExampleProcess_streaming() { //nolint:testableexamples // it runs until a signal arrives
@@ -35,5 +36,5 @@ func ExampleProcess_streaming() { //nolint:testableexamples // it runs until a s
 		})
 		return nil
 	}
-	service.Main(context.Background(), service.App{Name: "billing", Setup: setup})
+	service.Main(context.Background(), service.App{Name: "billing", Handlers: []scheduler.Option{scheduler.WithEdition(2027)}, Setup: setup})
 }

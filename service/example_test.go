@@ -5,12 +5,13 @@ import (
 	"flag"
 	"fmt"
 	"net/http"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/service"
 )
 
-var Report = scheduler.NewJob[string]("report")
+var Report = scheduler.NewJob[string]("report", scheduler.Timeout(time.Minute))
 
 func report(ctx context.Context, kind string) error {
 	scheduler.Current(ctx).Logger().Info("report sent", "kind", kind)
@@ -20,7 +21,7 @@ func report(ctx context.Context, kind string) error {
 func ExampleMain() { //nolint:testableexamples // it runs until a signal arrives
 	service.Main(context.Background(), service.App{
 		Name:     "billing",
-		Handlers: []scheduler.Option{scheduler.WithFunc(Report, report)},
+		Handlers: []scheduler.Option{scheduler.WithEdition(2027), scheduler.WithFunc(Report, report)},
 		Declarations: []scheduler.Option{
 			scheduler.WithSchedule("nightly", scheduler.Cron("0 2 * * *"), Report.With("sales")),
 		},
@@ -28,7 +29,7 @@ func ExampleMain() { //nolint:testableexamples // it runs until a signal arrives
 }
 
 func ExampleProcess() { //nolint:testableexamples // it runs until a signal arrives
-	app := service.App{Name: "billing", Handlers: []scheduler.Option{scheduler.WithFunc(Report, report)}}
+	app := service.App{Name: "billing", Handlers: []scheduler.Option{scheduler.WithEdition(2027), scheduler.WithFunc(Report, report)}}
 
 	kind := flag.String("kind", "sales", "kind of report")
 	app.Flags = flag.CommandLine

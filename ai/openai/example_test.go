@@ -22,7 +22,7 @@ func userOf(r *http.Request) string { name, _, _ := r.BasicAuth(); return name }
 func Example() {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	s, err := scheduler.New()
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir())
 	if err != nil {
 		log.Fatal(err)
 	}

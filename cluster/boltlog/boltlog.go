@@ -2,7 +2,7 @@
 // Use it if you rely on that format's tooling; the default log is faster. Only
 // programs that import this package link raft-boltdb.
 //
-//	scheduler.New(scheduler.WithDataDir("data"), scheduler.WithLog(boltlog.Open))
+//	scheduler.New(scheduler.WithEdition(2027), scheduler.WithDataDir("data"), scheduler.WithLog(boltlog.Open))
 package boltlog
 
 import (

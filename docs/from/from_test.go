@@ -23,6 +23,7 @@ func poll(context.Context) error { done["poll"]++; return nil }
 
 func crons(release uint64) []scheduler.Option {
 	opts := append(RobfigOptions("shop", release),
+		scheduler.WithEdition(2027),
 		scheduler.WithDataDir("data"),
 		scheduler.WithCron("digest", "0 9 * * MON-FRI", sendDigest, RobfigSchedule...),
 		scheduler.WithCron("poll", "@every 90s", poll, RobfigSchedule...),
@@ -71,7 +72,7 @@ func TestOptionalCrons(t *testing.T) {
 	}
 }
 
-var Refresh = scheduler.NewJob[scheduler.None]("totals.refresh")
+var Refresh = scheduler.NewJob[scheduler.None]("totals.refresh", scheduler.Timeout(time.Minute))
 
 func refreshSoon(ctx context.Context, s *scheduler.Scheduler) error {
 	_, err := Refresh.Enqueue(ctx, s, scheduler.None{}, scheduler.In(time.Minute), scheduler.Unique("startup"))
@@ -90,10 +91,10 @@ func TestRefreshSoon(t *testing.T) {
 		}
 		s.Advance(2 * time.Minute)
 		s.WantRuns(t, "totals.refresh", 1)
-	}, apitest.ProductionRetention, scheduler.WithFunc(Refresh, func(context.Context, scheduler.None) error { return nil }))
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(Refresh, func(context.Context, scheduler.None) error { return nil }))
 }
 
-var Backup = exec.Command("backup")
+var Backup = exec.Command("backup", scheduler.Timeout(scheduler.NoTimeout))
 
 func sendReports(context.Context) error { done["reports"]++; return nil }
 
@@ -110,13 +111,13 @@ func TestCrontab(t *testing.T) {
 		s.Advance(24 * time.Hour)
 		s.WantRuns(t, "backup", 1)
 		s.WantRuns(t, "reports", 144)
-	}, append(crontab()[1:], apitest.ProductionRetention, scheduler.WithHandler(Backup, // replaces the script, which does not exist in tests
+	}, append(crontab()[1:], scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithHandler(Backup, // replaces the script, which does not exist in tests
 		func(context.Context, exec.Args) (exec.Exit, error) { return exec.Exit{}, nil }))...)
 }
 
 type Report struct{ Team string }
 
-var SendReport = scheduler.NewJob[Report]("report.send")
+var SendReport = scheduler.NewJob[Report]("report.send", scheduler.Timeout(time.Minute))
 
 func sendReport(_ context.Context, r Report) error { done[r.Team]++; return nil }
 
@@ -132,7 +133,7 @@ func TestReports(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		s.Advance(time.Hour)
 		s.WantRuns(t, "report.send", 6)
-	}, append(reports(), apitest.ProductionRetention)...)
+	}, append(reports(), scheduler.WithEdition(2027), apitest.ProductionRetention)...)
 }
 
 type Email struct {
@@ -167,7 +168,7 @@ func TestWelcome(t *testing.T) {
 		}
 		s.Advance(time.Hour)
 		s.WantRuns(t, "email.send", 1)
-	}, apitest.ProductionRetention, scheduler.WithFunc(SendEmail, sendEmail), scheduler.WithQueue("critical", scheduler.Queue{Limit: 20}))
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(SendEmail, sendEmail), scheduler.WithQueue("critical", scheduler.Queue{Limit: 20}))
 }
 
 type Order struct{ Card, Address string }
@@ -210,7 +211,7 @@ func TestFulfill(t *testing.T) {
 		if parcel, err := order.Wait(t.Context()); parcel != "to Main Street" || err != nil {
 			t.Errorf("got %q, %v; want %q", parcel, err, "to Main Street")
 		}
-	}, apitest.ProductionRetention,
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention,
 		scheduler.WithHandler(Fulfill, fulfill),
 		scheduler.WithHandler(Charge, func(_ context.Context, card string) (string, error) { return "paid by " + card, nil }),
 		scheduler.WithFunc(Refund, func(context.Context, string) error { return nil }),

@@ -143,7 +143,7 @@ func TestLongAsynq_DelaysGrowOnRemoteWorker(t *testing.T) {
 }
 
 func TestAsynq_TenantLimitsSeveralQueues(t *testing.T) {
-	task := scheduler.NewJob[int]("transfer", scheduler.ForTenant("ledger"))
+	task := scheduler.NewJob[int]("transfer", scheduler.Timeout(time.Minute), scheduler.ForTenant("ledger"))
 	runGuide(t, nil, func(t *testing.T, s *schedulertest.Scheduler) {
 		for i := range 22 {
 			apitest.Enqueue(t, s.Scheduler, task, i, scheduler.InQueue(fmt.Sprint("shard-", i)))

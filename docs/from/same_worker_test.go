@@ -11,9 +11,9 @@ import (
 )
 
 var (
-	ConvertVideo = scheduler.NewTask[string, string]("video.convert")
-	Download     = scheduler.NewTask[string, LocalFile]("video.download")
-	Encode       = scheduler.NewTask[string, string]("video.encode")
+	ConvertVideo = scheduler.NewTask[string, string]("video.convert", scheduler.Timeout(time.Minute))
+	Download     = scheduler.NewTask[string, LocalFile]("video.download", scheduler.Timeout(time.Hour))
+	Encode       = scheduler.NewTask[string, string]("video.encode", scheduler.Timeout(time.Hour))
 )
 
 type LocalFile struct{ Host, Path string }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"log"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 )
@@ -14,14 +15,15 @@ import (
 type Email struct{ To, Subject string }
 
 // SendEmail is a task: a name with typed input and output.
-var SendEmail = scheduler.NewTask[Email, string]("email.send")
+var SendEmail = scheduler.NewTask[Email, string]("email.send", scheduler.Timeout(time.Minute))
 
 func send(_ context.Context, e Email) (string, error) { return "sent to " + e.To, nil }
 
 func main() {
 	ctx := context.Background()
 	s, err := scheduler.New(
-		scheduler.WithDataDir("data"), // omit to keep everything in memory
+		scheduler.WithEdition(2027), // the recommended defaults
+		scheduler.WithDataDir("data"),
 		scheduler.WithHandler(SendEmail, send),
 	)
 	check(err)

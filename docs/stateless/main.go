@@ -10,16 +10,18 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-var Pay = scheduler.NewJob[string]("pay", scheduler.AtMostOnce(), scheduler.InQueue("bank"))
+var Pay = scheduler.NewJob[string]("pay", scheduler.Timeout(time.Minute), scheduler.AtMostOnce(), scheduler.InQueue("bank"))
 
 func run(ctx context.Context) error {
 	w, err := remote.NewWorker(
 		remote.Config{Addresses: []string{"localhost:7443"}, Token: os.Getenv("WORKER_TOKEN")},
+		scheduler.WithEdition(2027),
 		scheduler.WithApp("payroll", 1), // increase the number with each release
 		scheduler.WithFunc(Pay, func(_ context.Context, name string) error {
 			fmt.Println("paid", name)

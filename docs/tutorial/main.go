@@ -23,7 +23,7 @@ import (
 type Email struct{ To, Subject string }
 
 // SendEmail sends one email, in up to five attempts.
-var SendEmail = scheduler.NewJob[Email]("email.send", scheduler.Retry(scheduler.Backoff{Attempts: 5}))
+var SendEmail = scheduler.NewJob[Email]("email.send", scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{Attempts: 5}))
 
 func sendEmail(ctx context.Context, e Email) error {
 	if scheduler.Current(ctx).Attempt() == 1 {
@@ -34,7 +34,7 @@ func sendEmail(ctx context.Context, e Email) error {
 }
 
 // Onboard is a workflow that sends two emails, 30 seconds apart.
-var Onboard = scheduler.NewJob[string]("user.onboard")
+var Onboard = scheduler.NewJob[string]("user.onboard", scheduler.Timeout(time.Minute))
 
 func onboard(ctx context.Context, to string) error {
 	if _, err := SendEmail.Step(ctx, "welcome", Email{to, "Welcome"}).Wait(ctx); err != nil {
@@ -55,6 +55,7 @@ func report(ctx context.Context) error {
 
 func options() []scheduler.Option {
 	return []scheduler.Option{
+		scheduler.WithEdition(2027), // the recommended defaults
 		scheduler.WithDataDir("data"),
 		scheduler.WithFunc(SendEmail, sendEmail),
 		scheduler.WithFunc(Onboard, onboard),

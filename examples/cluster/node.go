@@ -19,8 +19,8 @@ import (
 
 // Greet is enqueued on request, and Tick by a schedule.
 var (
-	Greet = scheduler.NewTask[string, string]("greet")
-	Tick  = scheduler.NewJob[int]("tick")
+	Greet = scheduler.NewTask[string, string]("greet", scheduler.Timeout(time.Minute))
+	Tick  = scheduler.NewJob[int]("tick", scheduler.Timeout(time.Minute))
 )
 
 const everySecond = "every-second"
@@ -37,6 +37,7 @@ func runNode(id, dir string, peers []string) error {
 	}
 
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
 		scheduler.WithDataDir(filepath.Join(dir, id)),
 		scheduler.WithCluster(conf),
 		scheduler.WithHandler(Greet, func(ctx context.Context, name string) (string, error) {

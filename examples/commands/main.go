@@ -63,8 +63,9 @@ func run(ctx context.Context, once bool) error {
 		return err
 	}
 
-	// In production, add WithDataDir so that missed ticks are caught up.
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(), // in production, use WithDataDir so that missed ticks are caught up
 		exec.WithCommand(Backup, exec.Program{
 			Path: "sh", Args: []string{"-c", script},
 			Dir: source, Env: map[string]string{"TARGET": target},

@@ -18,7 +18,7 @@ import (
 )
 
 // Report is a task without a result.
-var Report = scheduler.NewJob[string]("report")
+var Report = scheduler.NewJob[string]("report", scheduler.Timeout(time.Minute))
 
 func main() {
 	flag.Bool("once", false, "ignored: this example always exits")
@@ -42,6 +42,8 @@ func run(ctx context.Context) error {
 	}
 
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
 		scheduler.WithFunc(Report, func(ctx context.Context, name string) error {
 			x := scheduler.Current(ctx)
 			fmt.Printf("%s  %s for %s\n", time.Now().Format("15:04:05.000"), name, x.ScheduledAt().Local().Format("15:04:05"))

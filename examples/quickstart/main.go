@@ -61,6 +61,7 @@ func run(ctx context.Context, dir string, once bool) error {
 	}
 
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
 		scheduler.WithDataDir(dir),
 		scheduler.WithHandler(SendEmail, send),
 		scheduler.WithSchedule("digest", scheduler.Cron("*/2 * * * * *"), // every two seconds

@@ -29,7 +29,7 @@ import (
 )
 
 // Resize is handled only by the remote workers.
-var Resize = scheduler.NewTask[string, string]("image.resize")
+var Resize = scheduler.NewTask[string, string]("image.resize", scheduler.Timeout(time.Minute))
 
 func main() {
 	once := flag.Bool("once", false, "kill and restart a worker, then exit")
@@ -52,6 +52,7 @@ func main() {
 
 func runWorker(ctx context.Context, name, address string) error {
 	w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: name},
+		scheduler.WithEdition(2027),
 		scheduler.WithHandler(Resize, func(ctx context.Context, image string) (string, error) {
 			fmt.Printf("[%s] resizing %s, attempt %d\n", name, image, scheduler.Current(ctx).Attempt())
 			select {
@@ -74,8 +75,13 @@ func runWorker(ctx context.Context, name, address string) error {
 }
 
 func serve(ctx context.Context, once bool) error {
-	// In production, add WithDataDir so that runs survive a restart.
-	s, err := scheduler.New(scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(Resize.Name()))
+	// In production, use WithDataDir so that runs survive a restart.
+	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
+		scheduler.WithoutDataDir(),
+		scheduler.WithConcurrency(scheduler.NoWorkers),
+		scheduler.WithTasks(Resize.Name()),
+	)
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import sys
 
 import escapement
 
-worker = escapement.Worker(sys.argv[1])
+worker = escapement.Worker(sys.argv[1], edition=2027)
 
 
 @worker.task("image.resize", timeout=30)

@@ -11,7 +11,14 @@ import (
 )
 
 func main() {
-	app := service.App{Name: "service", Handlers: handlers(), Declarations: declarations()}
+	app := service.App{Name: "service", Handlers: handlers(), Declarations: declarations(), Setup: allowLocalConsole}
 	ctx := addOnceFlag(context.Background(), &app)
 	service.Main(ctx, app)
+}
+
+// allowLocalConsole lets you try the example without a console password. An application
+// should omit it, so that a missing password prevents startup.
+func allowLocalConsole(_ context.Context, p *service.Process) error {
+	p.Console.AllowLocal = true
+	return nil
 }

@@ -16,10 +16,10 @@ type EchoInput struct {
 }
 
 // Echo returns its input's message.
-var Echo = scheduler.NewTask[EchoInput, string]("echo")
+var Echo = scheduler.NewTask[EchoInput, string]("echo", scheduler.Timeout(24*time.Hour))
 
 func handlers() []scheduler.Option {
-	return []scheduler.Option{scheduler.WithHandler(Echo, echo)}
+	return []scheduler.Option{scheduler.WithEdition(2027), scheduler.WithHandler(Echo, echo)}
 }
 
 // declarations returns the service's schedules. Remote workers do not use them.

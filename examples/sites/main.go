@@ -26,8 +26,8 @@ import (
 
 // Only the sites handle these tasks.
 var (
-	Ship       = scheduler.NewTask[string, string]("ship")
-	CountStock = scheduler.NewJob[scheduler.None]("stock.count")
+	Ship       = scheduler.NewTask[string, string]("ship", scheduler.Timeout(time.Minute))
+	CountStock = scheduler.NewJob[scheduler.None]("stock.count", scheduler.Timeout(time.Minute))
 )
 
 // The hub serves this file, and each site runs its schedules locally.
@@ -111,7 +111,7 @@ func startSite(ctx context.Context, dir string, cfg remote.Config) (*scheduler.S
 }
 
 func start(ctx context.Context, opts ...scheduler.Option) (*scheduler.Scheduler, error) {
-	s, err := scheduler.New(opts...)
+	s, err := scheduler.New(append(opts, scheduler.WithEdition(2027))...)
 	if err != nil {
 		return nil, err
 	}

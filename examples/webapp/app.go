@@ -33,6 +33,7 @@ type App struct {
 // [docs/production.md]: https://github.com/escapement-go/scheduler/blob/main/docs/production.md
 func (a *App) Options() []scheduler.Option {
 	opts := []scheduler.Option{
+		scheduler.WithEdition(2027),
 		scheduler.WithDataDir(a.jobsDir),
 		remote.WithStandby(), // a deploy may start the new process before it stops the old one
 		scheduler.WithBackups(a.backupDir, time.Hour, 48),
@@ -44,8 +45,8 @@ func (a *App) Options() []scheduler.Option {
 		scheduler.WithApp("webapp", a.generation),
 		scheduler.WithPrune(),
 		scheduler.WithStrictInputs(),
-		scheduler.WithStrictValues(),
 		scheduler.WithCrashReports(),
+		scheduler.WithQueue(mailQueue, scheduler.Queue{Limit: 16}), // a hung mail provider cannot fill every slot
 	}
 	if a.alertURL != "" {
 		opts = append(opts, console.WithWebhook(console.Webhook{URL: a.alertURL, Source: "webapp"}))

@@ -19,12 +19,12 @@ CREATE TABLE IF NOT EXISTS reports (day TEXT PRIMARY KEY, signups INTEGER NOT NU
 
 // openDatabase opens PostgreSQL at url, or SQLite in dir if url is empty, and creates the tables.
 func openDatabase(ctx context.Context, url, dir string) (*sql.DB, *outbox.Box, error) {
-	driver, box := "pgx", outbox.New(outbox.Postgres)
+	driver, box := "pgx", outbox.New(outbox.Postgres, outbox.Edition(2027))
 	if url == "" {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return nil, nil, err
 		}
-		driver, box = "sqlite", outbox.New(outbox.SQLite)
+		driver, box = "sqlite", outbox.New(outbox.SQLite, outbox.Edition(2027))
 		url = filepath.Join(dir, "app.db") + "?_pragma=busy_timeout(5000)&_pragma=journal_mode(WAL)&_txlock=immediate"
 	}
 

@@ -14,13 +14,15 @@ import (
 
 const remindAfter = 2 * 24 * time.Hour
 
+const mailQueue = "mail"
+
 var retryForADay = scheduler.Retry(scheduler.Backoff{Initial: 10 * time.Second, Jitter: 0.1, Attempts: 34})
 
 // Each takes an account's mail address.
 var (
-	Trial    = scheduler.NewJob[string]("trial", scheduler.StrictRetry())
-	Welcome  = scheduler.NewJob[string]("trial.welcome", scheduler.Timeout(time.Minute), retryForADay)
-	Reminder = scheduler.NewJob[string]("trial.reminder", scheduler.Timeout(time.Minute), retryForADay)
+	Trial    = scheduler.NewJob[string]("trial", scheduler.Timeout(time.Minute), scheduler.StrictRetry())
+	Welcome  = scheduler.NewJob[string]("trial.welcome", scheduler.Timeout(time.Minute), scheduler.InQueue(mailQueue), retryForADay)
+	Reminder = scheduler.NewJob[string]("trial.reminder", scheduler.Timeout(time.Minute), scheduler.InQueue(mailQueue), retryForADay)
 )
 
 // AddJobs registers the handlers and the schedule with a scheduler that has not started.

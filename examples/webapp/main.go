@@ -41,7 +41,6 @@ func main() {
 }
 
 func run(ctx context.Context) error {
-	// Without a password, a proxy on this machine would open the console to anyone.
 	password := os.Getenv("CONSOLE_PASSWORD")
 	if password == "" && !*once {
 		return errNoPassword
@@ -77,6 +76,9 @@ func run(ctx context.Context) error {
 		defer stopJobs()
 		select {
 		case <-s.Ready():
+			if *once {
+				return nil
+			}
 			return serve(ctx, app.Routes(s, password))
 		case <-ctx.Done():
 			return nil
@@ -87,9 +89,6 @@ func run(ctx context.Context) error {
 
 // serve handles requests until ctx is done, and then lets those in flight finish.
 func serve(ctx context.Context, handler http.Handler) error {
-	if *once {
-		return nil
-	}
 	listener, err := net.Listen("tcp", *addr)
 	if err != nil {
 		return err

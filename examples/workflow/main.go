@@ -28,13 +28,13 @@ type Order struct{ Card, Goods string }
 
 // The example's tasks: its workflows and the steps that they execute.
 var (
-	Pay     = scheduler.NewTask[string, string]("pay")
-	Refund  = scheduler.NewJob[string]("refund")
-	Ship    = scheduler.NewTask[string, string]("ship", scheduler.Retry(scheduler.Backoff{Initial: time.Second, Attempts: 2}))
-	Fulfill = scheduler.NewTask[Order, string]("order", scheduler.StrictRetry(), scheduler.PauseOnFailure(24*time.Hour))
-	Load    = scheduler.NewTask[string, int]("load file")
-	LoadAll = scheduler.NewTask[int, int]("load all")
-	Release = scheduler.NewTask[string, string]("release")
+	Pay     = scheduler.NewTask[string, string]("pay", scheduler.Timeout(time.Minute))
+	Refund  = scheduler.NewJob[string]("refund", scheduler.Timeout(time.Minute))
+	Ship    = scheduler.NewTask[string, string]("ship", scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{Initial: time.Second, Attempts: 2}))
+	Fulfill = scheduler.NewTask[Order, string]("order", scheduler.Timeout(time.Minute), scheduler.StrictRetry(), scheduler.PauseOnFailure(24*time.Hour))
+	Load    = scheduler.NewTask[string, int]("load file", scheduler.Timeout(time.Minute))
+	LoadAll = scheduler.NewTask[int, int]("load all", scheduler.Timeout(time.Minute))
+	Release = scheduler.NewTask[string, string]("release", scheduler.Timeout(time.Minute))
 )
 
 // GoLive is the approval signal for a release.
@@ -91,6 +91,7 @@ func report(text string) { fmt.Println(time.Now().Format("15:04:05 "), text) }
 func run(ctx context.Context, dir string, once bool) error {
 	var restocked atomic.Bool
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
 		scheduler.WithDataDir(dir),
 		scheduler.WithHandler(Pay, func(_ context.Context, card string) (string, error) {
 			report("   paid by " + card)

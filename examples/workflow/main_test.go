@@ -15,7 +15,7 @@ import (
 func TestMain(m *testing.M) { testmain.Run(m, usage.ForbidEffects()) }
 
 func TestLongWorkflows_PassCheckUnchanged(t *testing.T) {
-	opts := append(apitest.SelfCheck(t),
+	opts := append(apitest.SelfCheck(t), scheduler.WithEdition(2027),
 		scheduler.WithHandler(Fulfill, fulfill), scheduler.WithHandler(LoadAll, loadAll), scheduler.WithHandler(Release, release),
 		scheduler.WithHandler(Pay, apitest.Echoes), scheduler.WithHandler(Ship, apitest.Echoes),
 		scheduler.WithFunc(Refund, func(context.Context, string) error { return nil }),

@@ -15,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-var Welcome = scheduler.NewJob[string]("welcome")
+var Welcome = scheduler.NewJob[string]("welcome", scheduler.Timeout(time.Minute))
 
 // A Mailer works only between its lifecycle hooks, like a database pool.
 type Mailer struct {
@@ -52,7 +52,9 @@ func (a *Accounts) SendWelcome(_ context.Context, email string) error {
 func newApp(dir string) fx.Option {
 	return fx.Options(
 		fx.Provide(
-			func() (*scheduler.Scheduler, error) { return scheduler.New(scheduler.WithDataDir(dir)) },
+			func() (*scheduler.Scheduler, error) {
+				return scheduler.New(scheduler.WithEdition(2027), scheduler.WithDataDir(dir))
+			},
 			func(s *scheduler.Scheduler) scheduler.Client { return s },
 			NewMailer,
 			NewAccounts,

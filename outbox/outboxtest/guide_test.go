@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-var EndTrial = scheduler.NewJob[string]("trial.end")
+var EndTrial = scheduler.NewJob[string]("trial.end", scheduler.Timeout(time.Minute))
 
 type Accounts struct{ db *sql.DB }
 
@@ -36,7 +36,7 @@ func TestTrialEnds(t *testing.T) {
 		if got := planOf(t, db, "ann@example.com"); got != "free" {
 			t.Errorf("plan = %q, want free", got)
 		}
-	}, schedulertest.RealIO(), scheduler.WithFunc(EndTrial, Accounts{db}.endTrial))
+	}, schedulertest.RealIO(), scheduler.WithEdition(2027), scheduler.WithFunc(EndTrial, Accounts{db}.endTrial))
 }
 
 func openTestDatabase(t *testing.T) *sql.DB {

@@ -7,7 +7,7 @@
 //	var Backup = exec.Command("backup", scheduler.Timeout(time.Hour))
 //
 //	// Worker
-//	s, err := scheduler.New(exec.WithCommand(Backup, exec.Program{
+//	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithDataDir("data"), exec.WithCommand(Backup, exec.Program{
 //		Path:   "/usr/local/bin/backup",
 //		Args:   []string{"--target={target}"},
 //		Params: exec.Params{"target": exec.Word},

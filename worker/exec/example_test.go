@@ -21,7 +21,7 @@ func ExampleHTTP() {
 
 	invoice := exec.HTTP("invoice")
 	ctx := context.Background()
-	s, err := scheduler.New(exec.WithHTTP(invoice, exec.Endpoint{
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), exec.WithHTTP(invoice, exec.Endpoint{
 		URL: billing.URL + "/v1/{customer}", Params: exec.Params{"customer": exec.Word},
 		Allow: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}, // loopback is blocked by default
 	}))
@@ -45,7 +45,7 @@ func ExampleHTTP() {
 func ExampleWithHTTP() {
 	charge := exec.HTTP("charge", scheduler.Retry(scheduler.Backoff{Attempts: 5}))
 	fromVault := func(context.Context) (string, error) { return "secret", nil }
-	_, err := scheduler.New(exec.WithHTTP(charge, exec.Endpoint{
+	_, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), exec.WithHTTP(charge, exec.Endpoint{
 		URL:     "https://payments.internal/charges",
 		Header:  map[string]string{"Authorization": "Bearer {token}"},
 		Body:    `{"card": "{card}"}`,

@@ -18,7 +18,7 @@ var Greet = exec.Command("greet", scheduler.Timeout(time.Minute))
 
 func ExampleCommand() {
 	ctx := context.Background()
-	s, err := scheduler.New(exec.WithCommand(Greet, exec.Program{
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), exec.WithCommand(Greet, exec.Program{
 		Path: "echo", Args: []string{"Hello,", "{name}"}, Params: exec.Params{"name": exec.Word}, User: currentUser(),
 	}))
 	if err != nil {
@@ -42,9 +42,9 @@ func ExampleCommand() {
 
 // Inline scripts read their parameters from the environment.
 func ExampleWithCommand() {
-	count := exec.Command("count")
+	count := exec.Command("count", scheduler.Timeout(time.Minute))
 	ctx := context.Background()
-	s, err := scheduler.New(exec.WithCommand(count, exec.Program{
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), exec.WithCommand(count, exec.Program{
 		Path: "sh", Args: []string{"-c", `printf '{"letters": %d}' "${#ESCAPEMENT_PARAM_WORD}" > "$ESCAPEMENT_RESULT"`},
 		Params: exec.Params{"word": regexp.MustCompile(`[a-z]+`)},
 		User:   currentUser(),
@@ -67,8 +67,8 @@ func ExampleWithCommand() {
 }
 
 func ExampleWithContainer() {
-	render := exec.Command("render") // callers use it like any command
-	_, err := scheduler.New(exec.WithContainer(render,
+	render := exec.Command("render", scheduler.Timeout(time.Hour)) // callers use it like any command
+	_, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), exec.WithContainer(render,
 		exec.Container{Image: "registry.internal/render:7"},
 		exec.Program{
 			Args:   []string{"--picture={picture}"},

@@ -5,10 +5,10 @@
 //	remote.Register(server, s) // on each node
 //
 //	w, err := remote.NewWorker(remote.Config{Addresses: []string{"node-a:7443", "node-b:7443"}, Dial: dial},
-//		scheduler.WithHandler(Thumbnail, thumbnail))
+//		scheduler.WithEdition(2027), scheduler.WithHandler(Thumbnail, thumbnail))
 //	err = w.Run(ctx) // in each worker process
 //
-//	c, err := remote.NewClient(remote.Config{Addresses: …})
+//	c, err := remote.NewClient(remote.Config{Addresses: …, Edition: 2027})
 //	future, err := Thumbnail.Enqueue(ctx, c, "a.png")
 //
 // Workers hold no replicated state, do not vote, and cost the nodes little while

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/worker/remote"
@@ -19,9 +20,9 @@ func ExampleWithStandby() {
 	}
 	defer os.RemoveAll(dir)
 
-	version := scheduler.NewTask[scheduler.None, string]("version")
+	version := scheduler.NewTask[scheduler.None, string]("version", scheduler.Timeout(time.Minute))
 	start := func(release string) *scheduler.Scheduler {
-		s, err := scheduler.New(scheduler.WithDataDir(dir), remote.WithStandby(),
+		s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithDataDir(dir), remote.WithStandby(),
 			scheduler.WithHandler(version, func(context.Context, scheduler.None) (string, error) { return release, nil }))
 		if err == nil {
 			err = s.Start(ctx)
@@ -50,7 +51,7 @@ func ExampleWithStandby() {
 	printVersion(v2)
 
 	// An admin command needs only the directory.
-	admin, err := remote.DialOwner(ctx, dir, remote.Config{})
+	admin, err := remote.DialOwner(ctx, dir, remote.Config{Edition: 2027})
 	if err != nil {
 		log.Fatal(err)
 	}

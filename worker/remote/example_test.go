@@ -17,13 +17,13 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-var Thumbnail = scheduler.NewTask[string, string]("thumbnail")
+var Thumbnail = scheduler.NewTask[string, string]("thumbnail", scheduler.Timeout(time.Minute))
 
 func thumbnail(_ context.Context, image string) (string, error) { return "small " + image, nil }
 
 // startNode starts a scheduler with a gRPC server and returns its address.
 func startNode(ctx context.Context) (address string, stop func()) {
-	s, err := scheduler.New(scheduler.WithTasks(Thumbnail.Name()))
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithTasks(Thumbnail.Name()))
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func Example() {
 	address, stop := startNode(ctx)
 	defer stop()
 
-	w, err := remote.NewWorker(remote.Config{Addresses: []string{address}}, scheduler.WithHandler(Thumbnail, thumbnail))
+	w, err := remote.NewWorker(remote.Config{Addresses: []string{address}}, scheduler.WithEdition(2027), scheduler.WithHandler(Thumbnail, thumbnail))
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func Example() {
 	ended := make(chan error, 1)
 	go func() { ended <- w.Run(workerCtx) }()
 
-	c, err := remote.NewClient(remote.Config{Addresses: []string{address}})
+	c, err := remote.NewClient(remote.Config{Addresses: []string{address}, Edition: 2027})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -91,6 +91,7 @@ func ExampleClient_Logs() {
 	defer stop()
 
 	w, err := remote.NewWorker(remote.Config{Addresses: []string{address}},
+		scheduler.WithEdition(2027),
 		scheduler.WithHandler(Thumbnail, func(ctx context.Context, image string) (string, error) {
 			_, err := fmt.Fprintln(scheduler.Current(ctx).Output(), "reading", image)
 			return "small " + image, err
@@ -102,7 +103,7 @@ func ExampleClient_Logs() {
 	ended := make(chan error, 1)
 	go func() { ended <- w.Run(workerCtx) }()
 
-	c, err := remote.NewClient(remote.Config{Addresses: []string{address}})
+	c, err := remote.NewClient(remote.Config{Addresses: []string{address}, Edition: 2027})
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -127,7 +128,7 @@ func ExampleClient_Logs() {
 
 // Require each worker's name to match its client certificate.
 func ExampleAuthorize() {
-	s, err := scheduler.New()
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir())
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -146,7 +147,7 @@ func ExampleAuthorize() {
 
 // Use Insecure only on a trusted network.
 func ExampleInsecure() {
-	s, err := scheduler.New()
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir())
 	if err != nil {
 		log.Fatal(err)
 	}

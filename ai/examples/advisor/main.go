@@ -26,7 +26,7 @@ import (
 )
 
 // Charge is an example job that fails for half of the customers.
-var Charge = scheduler.NewJob[int]("charge", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
+var Charge = scheduler.NewJob[int]("charge", scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 
 func charge(_ context.Context, customer int) error {
 	if customer%2 == 0 {
@@ -59,7 +59,7 @@ func main() {
 
 func run(ctx context.Context, conf ai.Config, question string) (err error) {
 	quiet := scheduler.WithLogger(slog.New(slog.DiscardHandler)) // the failures are intentional
-	s, err := scheduler.New(scheduler.WithFunc(Charge, charge), quiet)
+	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithFunc(Charge, charge), quiet)
 	if err != nil {
 		return err
 	}

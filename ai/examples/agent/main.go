@@ -50,6 +50,7 @@ func main() {
 func options(m *model, tokensPerMinute int) []scheduler.Option {
 	limit := scheduler.Rate{N: tokensPerMinute, Per: time.Minute, Burst: tokensPerMinute}
 	return []scheduler.Option{
+		scheduler.WithEdition(2027),
 		scheduler.WithQueue(modelQueue, scheduler.Queue{Rate: limit, StrictRate: true}),
 		scheduler.WithFunc(Chat, chat),
 		scheduler.WithHandler(Complete, m.complete),
@@ -70,10 +71,11 @@ func run(ctx context.Context) (err error) {
 	}
 
 	opts := options(newModel(http.DefaultClient, url, os.Getenv("AGENT_KEY"), *modelName, *effort), *rate)
-	if !*once {
-		opts = append(opts, scheduler.WithDataDir(*dataDir))
+	storage := scheduler.WithDataDir(*dataDir)
+	if *once {
+		storage = scheduler.WithoutDataDir()
 	}
-	s, err := scheduler.New(opts...)
+	s, err := scheduler.New(append(opts, storage)...)
 	if err != nil {
 		return err
 	}

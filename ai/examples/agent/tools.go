@@ -6,14 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 )
 
 // The tools' tasks. Each takes an order number and returns text for the model.
 var (
-	GetOrder  = scheduler.NewTask[int, string]("get order")
-	Refund    = scheduler.NewTask[int, string]("refund")
+	GetOrder  = scheduler.NewTask[int, string]("get order", scheduler.Timeout(time.Minute))
+	Refund    = scheduler.NewTask[int, string]("refund", scheduler.Timeout(time.Minute))
 	Summarize = scheduler.NewTask[int, string]("summarize", append(modelOptions(), scheduler.Cost(summaryTokens))...)
 )
 

@@ -119,6 +119,7 @@ func (dc *demoCluster) start(ctx context.Context, id string) error {
 	}
 
 	config := console.Config{Title: "shop", Password: dc.password, AllowDelete: true, AllowResolve: true, User: func(*http.Request) string { return "you" }}
+	config.AllowLocal = dc.password == ""
 	advisorCtx, stopAdvisor := context.WithCancel(context.WithoutCancel(ctx))
 	if dc.advisor != nil {
 		if config.Advisor, err = dc.advisor(advisorCtx, n.s, dc.logger); err != nil {

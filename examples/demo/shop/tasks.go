@@ -33,17 +33,17 @@ var retries = scheduler.Retry(scheduler.Backoff{Initial: 5 * time.Second, Max: t
 
 var (
 	captureTask = scheduler.NewTask[paymentInput, string]("payment.capture", scheduler.InQueue("payments"), scheduler.Timeout(10*time.Second), retries)
-	sendTask    = scheduler.NewJob[emailInput]("email.send", scheduler.InQueue("mail"), retries)
-	resizeTask  = scheduler.NewJob[imageInput]("image.resize", scheduler.InQueue("media"), scheduler.Uses("encoder", 1))
-	deliverTask = scheduler.NewJob[emailInput]("webhook.deliver", retries)
-	invoiceTask = scheduler.NewJob[string]("invoice.sync", scheduler.InQueue("partners"))
+	sendTask    = scheduler.NewJob[emailInput]("email.send", scheduler.Timeout(time.Minute), scheduler.InQueue("mail"), retries)
+	resizeTask  = scheduler.NewJob[imageInput]("image.resize", scheduler.Timeout(time.Minute), scheduler.InQueue("media"), scheduler.Uses("encoder", 1))
+	deliverTask = scheduler.NewJob[emailInput]("webhook.deliver", scheduler.Timeout(time.Minute), retries)
+	invoiceTask = scheduler.NewJob[string]("invoice.sync", scheduler.Timeout(time.Hour), scheduler.InQueue("partners"))
 
-	exportTask    = scheduler.NewTask[int, []string]("catalog.export")
-	translateTask = scheduler.NewTask[string, string]("text.translate")
-	pricesTask    = scheduler.NewTask[int, int]("price.check")
-	assembleTask  = scheduler.NewTask[int, string]("catalog.assemble")
-	uploadTask    = scheduler.NewTask[string, string]("catalog.upload")
-	publishTask   = scheduler.NewTask[int, string]("catalog.publish")
+	exportTask    = scheduler.NewTask[int, []string]("catalog.export", scheduler.Timeout(time.Minute))
+	translateTask = scheduler.NewTask[string, string]("text.translate", scheduler.Timeout(time.Minute))
+	pricesTask    = scheduler.NewTask[int, int]("price.check", scheduler.Timeout(time.Minute))
+	assembleTask  = scheduler.NewTask[int, string]("catalog.assemble", scheduler.Timeout(time.Minute))
+	uploadTask    = scheduler.NewTask[string, string]("catalog.upload", scheduler.Timeout(time.Minute))
+	publishTask   = scheduler.NewTask[int, string]("catalog.publish", scheduler.Timeout(time.Minute))
 )
 
 // editors is the signal that approves or rejects publishing a catalog.
@@ -51,6 +51,7 @@ var editors = scheduler.NewSignal[scheduler.Approval]("editors")
 
 func (dc *demoCluster) options() []scheduler.Option {
 	return []scheduler.Option{
+		scheduler.WithEdition(2027),
 		scheduler.WithHandler(captureTask, dc.capture),
 		scheduler.WithFunc(sendTask, func(ctx context.Context, e emailInput) error { return workOnOrder(ctx, e.Order, 180*time.Millisecond) }),
 		scheduler.WithFunc(resizeTask, func(ctx context.Context, _ imageInput) error { return work(ctx, 3*time.Second) }),

@@ -20,7 +20,7 @@ func TemporalActivity(queue string, startToClose time.Duration) []scheduler.RunO
 // TemporalWorkflow returns the options for a workflow's task. Set rejectDuplicate
 // if its WorkflowIDReusePolicy is REJECT_DUPLICATE.
 func TemporalWorkflow(queue string, rejectDuplicate bool) []scheduler.RunOption {
-	opts := []scheduler.RunOption{scheduler.InQueue(queue), scheduler.Retain(retention)}
+	opts := []scheduler.RunOption{scheduler.InQueue(queue), scheduler.Timeout(scheduler.NoTimeout), scheduler.Retain(retention)}
 	if rejectDuplicate {
 		opts = append(opts, scheduler.UniqueFor(retention))
 	}

@@ -26,8 +26,8 @@ type Order struct {
 }
 
 var (
-	Box  = outbox.New(outbox.SQLite) // or Postgres, or MySQL
-	Ship = scheduler.NewTask[Order, string]("ship")
+	Box  = outbox.New(outbox.SQLite, outbox.Edition(2027)) // or Postgres, or MySQL
+	Ship = scheduler.NewTask[Order, string]("ship", scheduler.Timeout(time.Minute))
 )
 
 func buy(ctx context.Context, db *sql.DB, item string, pays bool) (id scheduler.RunID, err error) {
@@ -99,6 +99,7 @@ func run(ctx context.Context, dir string, once bool) error {
 
 	shipped := make(chan string)
 	s, err := scheduler.New(
+		scheduler.WithEdition(2027),
 		scheduler.WithDataDir(filepath.Join(dir, "runs")),
 		scheduler.WithHandler(Ship, ship(db, shipped)),
 		scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error { return Box.Relay(ctx, db, s) }),
