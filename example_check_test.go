@@ -101,26 +101,30 @@ func ExampleWithStrictInputs() {
 	// Output: decode input: scheduler_test.bill lacks the fields Cents (did the input type change?) <nil>
 }
 
-// JSON would drop the unexported amount, so the handler would refund nothing.
+// JSON would drop the unexported amount from the result, so the caller would get a quote of 0.
 func ExampleWithStrictValues() {
-	type refund struct {
+	type quote struct {
 		Order string
 		cents int
 	}
+	price := scheduler.NewTask[string, quote]("price", scheduler.Timeout(time.Minute))
 
 	ctx := context.Background()
-	s, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithStrictValues(), scheduler.WithTasks("refund"), scheduler.WithLogger(slog.New(slog.DiscardHandler)))
-	if err != nil {
-		log.Fatal(err)
-	}
-	if err := s.Start(ctx); err != nil {
-		log.Fatal(err)
-	}
+	s := begin(
+		scheduler.WithStrictValues(),
+		scheduler.WithLogger(slog.New(slog.DiscardHandler)),
+		scheduler.WithHandler(price, func(_ context.Context, order string) (quote, error) { return quote{order, 900}, nil }),
+	)
 	defer func() { _ = s.Shutdown(ctx) }()
 
-	_, err = scheduler.NewJob[refund]("refund").Enqueue(ctx, s, refund{Order: "A-17", cents: 900})
-	fmt.Println(err)
-	// Output: scheduler: enqueue "refund": WithStrictValues: field scheduler_test.refund.cents is unexported, so it is dropped: export it, or tag it json:"-" if it is not needed
+	run, err := price.Enqueue(ctx, s, "A-17")
+	if err == nil {
+		_, err = run.Wait(ctx)
+	}
+	if failure, ok := errors.AsType[*scheduler.RunError](err); ok {
+		fmt.Println(failure.Err)
+	}
+	// Output: encode result: WithStrictValues: field scheduler_test.quote.cents is unexported, so it is dropped: export it, or tag it json:"-" if it is not needed
 }
 
 func ExampleScheduler_Lint_file() {
