@@ -24,6 +24,8 @@ type Failing struct {
 	LongRuns int // those with many failed attempts, which took at least [LongFailure]
 
 	stuckRuns int // see [Run.isStuck]; while there are any, Run and Error describe one
+
+	steps uint32 // the most steps that a run had when it failed, since the last success
 }
 
 // LongFailure is the duration of repeated failures after which they are reported.
@@ -50,13 +52,20 @@ func (r *Run) isStuck() bool {
 	return r.Failures >= stuckFailures || r.Spec.Retry.Delay(r.Failures-1, 0) >= int64(LongFailure)
 }
 
-// Failing summarizes the run's failed attempts. It is zero unless the run is being
-// retried. If the first failure is no longer on record, the run's creation time is used.
+// Failing summarizes the run's failed attempts. It is zero unless the run is being retried,
+// and has no failures while a later attempt waits. If the first failure is no longer on record, the run's creation time is used.
 func (r *Run) Failing() (f Failing) {
 	if !r.isRetrying() {
 		return f
 	}
+	if r.suspended() {
+		return Failing{Task: r.Spec.Task, Runs: 1}
+	}
+
 	f = Failing{Task: r.Spec.Task, First: r.Created, Last: r.Started, Failures: r.Failures, Run: r.ID, Error: r.More.Error, Runs: 1}
+	if st := r.Steps(); st != nil {
+		f.steps = st.Added
+	}
 	if !r.Asked && r.Due != Never {
 		f.RetryAt = r.Due
 	}
@@ -113,15 +122,30 @@ func (x failingTaskIndex) update(r, n *Run) {
 	switch {
 	case f.Runs <= 0:
 		delete(x, f.Task)
-	case is.Failures > was.Failures:
+	case is.Failures > was.Failures && (r == nil || !r.suspended()): // resuming is no failure
 		if r != nil { // its earlier failures were counted, or preceded a success
 			is.First = is.Last
 		}
 		f.add(&is)
 	case n.State == Succeeded:
-		f.First, f.Last, f.Failures = 0, 0, 0
+		f.recordSuccess()
 	}
 }
+
+// waited records that an attempt of n has gone on to wait. That is a success if it got past
+// the steps at which the task fails. Otherwise new runs, which wait before they reach a broken
+// step, would hide it.
+func (x failingTaskIndex) waited(n *Run) {
+	f := x[n.Spec.Task]
+	if f == nil || !n.suspended() { // an abandoned replay is due at once
+		return
+	}
+	if steps := n.Steps().Added; steps > f.steps || steps == f.steps && n.Failures > 0 {
+		f.recordSuccess()
+	}
+}
+
+func (f *Failing) recordSuccess() { f.First, f.Last, f.Failures, f.steps = 0, 0, 0, 0 }
 
 func (f *Failing) add(run *Failing) {
 	if f.Failures == 0 || run.First < f.First {
@@ -133,7 +157,7 @@ func (f *Failing) add(run *Failing) {
 	if run.Last >= f.Last {
 		f.Last, f.RetryAt = run.Last, run.RetryAt
 	}
-	f.Failures = max(f.Failures, run.Failures)
+	f.Failures, f.steps = max(f.Failures, run.Failures), max(f.steps, run.steps)
 }
 
 func hasStuckRuns(s *State, task string) bool {

@@ -162,6 +162,9 @@ func (t *runTable) requeue(r, n *Run, outcome Outcome) {
 		t.queues.refundStart(r) // first, because replace may evict the key's rate limiter
 	}
 	t.replace(r, n)
+	if outcome == OutcomeWaits {
+		t.failing.waited(n)
+	}
 	t.emitOutcome(EventRescheduled, r, n, outcome)
 }
 

@@ -93,7 +93,7 @@ func (f *failureTracker) of(task string) *taskFailures {
 // only one that can execute other runs of the task.
 func (f *failureTracker) record(l *leaseState, rep *store.Report, elapsed int64) {
 	failed := rep.Outcome == store.OutcomeFailed || rep.Outcome == store.OutcomePermanent || rep.Outcome == store.OutcomeRetryAfter
-	if !failed && (len(f.byTask) == 0 || rep.Outcome != store.OutcomeSucceeded) || l.spec == nil {
+	if !failed && (len(f.byTask) == 0 || !isSuccess(rep)) || l.spec == nil {
 		return
 	}
 	task := l.spec.Task
@@ -140,6 +140,12 @@ func (f *failureTracker) record(l *leaseState, rep *store.Report, elapsed int64)
 			t.doubted++
 		}
 	}
+}
+
+// isSuccess reports whether an attempt succeeded or went on to wait. An abandoned replay, which
+// reports a wait for its own run, did neither.
+func isSuccess(rep *store.Report) bool {
+	return rep.Outcome == store.OutcomeSucceeded || rep.Outcome == store.OutcomeWaits && !slices.Contains(rep.Awaits, rep.Run)
 }
 
 func (a *workerAttempts) count(failed bool, number uint64, began, elapsed int64) {

@@ -169,3 +169,26 @@ func TestFailures_OneFailureAfterOutageIsNotReported(t *testing.T) {
 		t.Errorf("failing workers = %v after three, want one", got)
 	}
 }
+
+func TestFailures_WaitCountsAsSuccess(t *testing.T) {
+	f := newFleet(t, store.RouteLeastLoaded, 2, 2)
+	f.serve(60, 0)
+	if len(f.d.FailingWorkers()) != 1 {
+		t.Fatalf("failing workers = %v, want one", f.d.FailingWorkers())
+	}
+
+	for range 90 { // its attempts now wait, and none ends a run
+		f.enqueue(spec(), 0)
+		for _, g := range f.take() {
+			outcome := store.OutcomeSucceeded
+			if g.Run.Session == f.sessions[0] {
+				outcome = store.OutcomeWaits
+			}
+			f.end(g, outcome)
+		}
+		f.pass(time.Second)
+	}
+	if got := f.d.FailingWorkers(); len(got) > 0 {
+		t.Errorf("failing workers = %v, want none", got)
+	}
+}
