@@ -26,7 +26,7 @@ type Overview struct {
 // A Need is an alert that requires an operator's attention. Title and Text are in
 // English; clients can localize it from Kind and Values.
 type Need struct {
-	Kind   string    `json:"kind"`           // health, cause, ticks, queue, more_queues, no_worker, person, proposal, unknown_outcome
+	Kind   string    `json:"kind"`           // health, cause, ticks, queue, more_queues, no_worker, person, proposal, unknown_outcome, failed_cleanup
 	Level  string    `json:"level"`          // failed, warn, blocked, person
 	Since  time.Time `json:"since,omitzero"` // for cause, the first failure of the outage, up to a week back
 	Title  string    `json:"title"`

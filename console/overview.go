@@ -101,7 +101,7 @@ func (h *overviewHTTPHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (
 		return err
 	}
 
-	s.Unknown = unknownOutcomesByTask(h.sched, q.scope)
+	h.loadUnsettled(q, s)
 	if err := cmp.Or(h.loadSchedules(q, s), h.loadBlockers(q, s), h.loadBreakers(q, s)); err != nil {
 		return err
 	}

@@ -262,7 +262,7 @@ func (h *enqueueCommandHandler) retryFinished(c *RunCommand, parent *WaitUpdate)
 	// The next flush deletes its history row.
 	n.More.Home = c.Segment.Part + 1
 	h.history.removeRun(c.Segment, c.Row)
-	h.history.unknownOutcomes.remove(n.ID)
+	h.history.unsettled.remove(n.ID)
 
 	if n.Step != nil {
 		if n.Step.When == StepNow {

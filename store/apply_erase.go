@@ -51,7 +51,7 @@ func (s *State) deleteRuns(c *DeleteRuns) Result {
 		s.dirty.deleteRun(d, s.meta.Index)
 		s.dismissKeptNotice(d.ID)
 		s.dismissUnawaited(func(o OmittedStep) bool { return o.Run == d.ID })
-		s.unknownOutcomes.remove(d.ID)
+		s.unsettled.remove(d.ID)
 		if d.Signaled {
 			signaled[d.ID] = s.meta.Index
 		}

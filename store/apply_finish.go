@@ -233,7 +233,9 @@ func (f *runFinalizer) finalize(r, n *Run, outcome Outcome, at int64) {
 	f.history.chains.forget(n.ID)
 	next := f.buildSuccessor(n)
 	seg := f.history.addRun(n, f.runs.retentionOf(n))
-	f.history.unknownOutcomes.finished(n, seg)
+	for _, table := range f.history.unsettled {
+		table.finished(n, seg)
+	}
 	f.runs.archive(r, n, seg)
 	f.uniques.release(r)
 

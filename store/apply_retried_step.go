@@ -28,7 +28,9 @@ func (n *NewStep) validContinuation() bool {
 // or changed options of the execution that it continues. That execution then counts as retried.
 func (h *workflowStepCommandHandler) continueExecution(r *Run, n *NewStep) {
 	if n.Skipped == "" {
-		h.finalizer.history.unknownOutcomes.stepAdded(r)
+		for _, table := range h.finalizer.history.unsettled {
+			table.stepAdded(r)
+		}
 	}
 	if n.Overrides != nil && n.Step.Kind == StepTask {
 		r.Spec = h.specs.internSpec(r.Spec.withOptions(n.Overrides, n.Overridden))

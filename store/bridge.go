@@ -10,8 +10,8 @@ var _ = storebridge.Register(&storebridge.StoreOperations[State, Image, Run, Spe
 	CheckRunChange: checkRunChange,
 	PendingVariety: func(s *State) storebridge.Variety { return s.queueTable.variety.Variety },
 	CrowdedHours:   crowdedHours,
-	UnknownOutcomes: func(s *State, sample int) []storebridge.UnknownOutcomeGroup {
-		return s.unknownOutcomes.summarize(sample)
+	UnsettledRuns: func(s *State, kind storebridge.Unsettled, sample int) []storebridge.UnsettledGroup {
+		return s.unsettled[kind].summarize(sample)
 	},
 	Stopping: func(s *State) storebridge.StoppingHandlers[Run, Schedule] { return s.stopping },
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/storebridge"
 )
 
 // A State is the scheduler's replicated state machine: live runs, schedules,
@@ -110,7 +111,9 @@ func (s *State) Load(img *Image) error {
 			case finishedChainSpace:
 				return s.chains.load(r)
 			case unknownOutcomeSpace:
-				return s.unknownOutcomes.load(r)
+				return s.unsettled[storebridge.UnknownOutcome].load(r)
+			case failedCleanupSpace:
+				return s.unsettled[storebridge.FailedCleanup].load(r)
 			case format.StoppingHandlerSpace:
 				return s.stopping.load(r)
 			case StreamsSpace:

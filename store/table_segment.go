@@ -27,8 +27,8 @@ type historySegmentTable struct {
 	rows     [2]int64                     // totals of [Segment.Records], by kind
 	bytes    int64                        // total
 
-	chains          finishedChainTable
-	unknownOutcomes unknownOutcomeTable
+	chains    finishedChainTable
+	unsettled unsettledTables
 }
 
 type historyTimeBucketKey struct {
@@ -40,7 +40,7 @@ func newHistorySegmentTable(shared *stateMachineContext) *historySegmentTable {
 	return &historySegmentTable{
 		stateMachineContext: shared, segments: make(map[SegmentKey]*Segment), parts: make(map[historyTimeBucketKey][]*Segment), dirtySegments: make(map[SegmentKey]struct{}),
 		order: list.New(), elements: make(map[SegmentKey]*list.Element),
-		chains: finishedChainTable{shared, make(map[chainid.Tag]chainEnd)}, unknownOutcomes: newUnknownOutcomeTable(shared),
+		chains: finishedChainTable{shared, make(map[chainid.Tag]chainEnd)}, unsettled: newUnsettledTables(shared),
 	}
 }
 
@@ -151,7 +151,9 @@ func (t *historySegmentTable) addRun(r *Run, retention segmentRetention) Segment
 		seg.Workflows = seg.Workflows.with(r.ID, r.stepRows(), uint32(r.Streams().pages()))
 	}
 	t.chains.archived(r, seg.Key())
-	t.unknownOutcomes.archived(r, seg.Key())
+	for _, table := range t.unsettled {
+		table.archived(r, seg.Key())
+	}
 	return seg.Key()
 }
 
@@ -227,7 +229,9 @@ func (t *historySegmentTable) drop(seg *Segment, needed *neededSteps) {
 		t.dirty.deleteMovedRows(key, keep)
 	}
 	t.dirty.dropSegment(key, keep)
-	t.unknownOutcomes.segmentDropped(key, keep)
+	for _, table := range t.unsettled {
+		table.segmentDropped(key, keep)
+	}
 
 	bucket := historyTimeBucketKey{key.Kind, key.Time}
 	if t.parts[bucket] = slices.DeleteFunc(t.parts[bucket], func(s *Segment) bool { return s == seg }); len(t.parts[bucket]) == 0 {

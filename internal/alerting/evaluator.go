@@ -116,8 +116,8 @@ func (e *Evaluator) ObserveCluster(ctx context.Context, in *Input) (active notif
 		switch {
 		case current.Values.Site != "":
 			return repeatsSiteAlert(sent, current, ago)
-		case current.Kind == unknownOutcomeKind:
-			return in.repeatsUnknownOutcome(sent, current, ago)
+		case current.reportsUnsettled():
+			return in.repeatsUnsettled(sent, current, ago)
 		case current.reportsBreaker(): // it has taken the level of a symptom
 			return CompareLevels(current, sent) < 0
 		}
@@ -180,7 +180,8 @@ func (n *Alert) removeRunErrors() {
 func (n *Alert) key() string {
 	subject := map[string]string{
 		"health": n.problem().Key(), "cause": n.Values.Cause, "ticks": cmp.Or(n.Values.Schedule, "\x00"+n.Values.Task),
-		"job": n.Values.Task, "no_worker": n.Values.Task, "queue": n.Values.Queue, "person": n.Values.Signal, unknownOutcomeKind: n.Values.Task,
+		"job": n.Values.Task, "no_worker": n.Values.Task, "queue": n.Values.Queue, "person": n.Values.Signal,
+		unknownOutcomeKind: n.Values.Task, failedCleanupKind: n.Values.Task,
 	}[n.sentKind()]
 	if n.Values.Site != "" {
 		subject = sitestatus.GroupKey(n.Values.Site, n.problem())

@@ -32,10 +32,13 @@ type Input struct {
 	StartedQueues   map[string]bool // queues with ready runs, whose oldest started before it was read
 	RemainingAlerts []Alert         // of the queues that Queues lacks; only for notifications
 
-	Unknown    map[string]storebridge.UnknownOutcomeGroup // by task
-	Blockers   map[string]Blocker                         // by queue
-	Tripped    map[string][]TrippedKey                    // by queue
-	CauseGates map[string]string                          // by cause: the gate of the breaker that would stop its runs
+	Unknown       map[string]storebridge.UnsettledGroup // by task
+	FailedCleanup map[string]storebridge.UnsettledGroup // by task
+	CleanupErrors map[string]string                     // by task, that of its oldest failed cleanup step
+
+	Blockers   map[string]Blocker      // by queue
+	Tripped    map[string][]TrippedKey // by queue
+	CauseGates map[string]string       // by cause: the gate of the breaker that would stop its runs
 
 	SitesGrouped    bool // Sites replaces the health problems of single sites
 	TicksIncomplete bool // more schedules may have ticks that did not run

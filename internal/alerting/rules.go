@@ -14,7 +14,7 @@ import (
 )
 
 // workloadRules generate the alerts other than health problems. They are few, to avoid alert fatigue.
-var workloadRules = []func(*Input) []Alert{unknownOutcomeAlerts, causeAlerts, lostRunAlerts, TickAlerts, jobAlerts, workerAlerts, queueAlerts, omittedQueueAlerts, signalAlerts, proposalAlerts, siteAlerts}
+var workloadRules = []func(*Input) []Alert{unknownOutcomeAlerts, failedCleanupAlerts, causeAlerts, lostRunAlerts, TickAlerts, jobAlerts, workerAlerts, queueAlerts, omittedQueueAlerts, signalAlerts, proposalAlerts, siteAlerts}
 
 // alertLevels is ordered by decreasing severity. "person" marks alerts that await
 // a human decision.
@@ -55,7 +55,7 @@ func (n *Alert) covers(other *Alert) bool {
 	sameSchedule := n.Values.Schedule != "" && n.Values.Schedule == other.Values.Schedule
 	byJob, byCause := n.Kind == "job", n.Kind == "cause"
 	atSite := n.Values.Site != "" || other.Values.Site != "" // its names are not the hub's
-	if atSite || n.Kind == unknownOutcomeKind || !sameTask && !sameSchedule {
+	if atSite || n.reportsUnsettled() || !sameTask && !sameSchedule {
 		return false
 	}
 

@@ -450,6 +450,10 @@ const DeferredCleanup Gate = 10
 // UnreceivedFailures records the failures of steps and branches that their workflow has not received.
 const UnreceivedFailures Gate = 10
 
+// FailedCleanups lists the Undo and Finally steps that have failed, until they are retried,
+// resolved or deleted. Before, only their own workflow listed them, so they raised no alert.
+const FailedCleanups Gate = 10
+
 // DeletionEndsUndo lets a deletion by ID make a bulk deletion final. Before, it had no effect,
 // and an undo restored the schedule.
 const DeletionEndsUndo Gate = 8

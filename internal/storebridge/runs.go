@@ -45,18 +45,26 @@ type DueHour struct {
 	Number int64 // whole hours since the clock's zero
 }
 
-// An UnknownOutcomeGroup summarizes the finished runs of one task, tenant and queue whose
-// outcome is unknown.
-type UnknownOutcomeGroup struct {
+// Unsettled is a reason for which a finished run needs an operator.
+type Unsettled uint8
+
+// The reasons.
+const (
+	UnknownOutcome Unsettled = iota // an at-most-once run may have taken effect
+	FailedCleanup                   // an Undo or Finally step failed or expired
+)
+
+// An UnsettledGroup summarizes the [Unsettled] runs of one kind, task, tenant and queue.
+type UnsettledGroup struct {
 	Task, Tenant, Queue string
 
 	Count  int
-	Oldest []UnknownOutcome // the first that finished, in order
-	Latest int64            // ns wall at which the last one finished
+	Oldest []UnsettledRun // the first that finished, in order
+	Latest int64          // ns wall at which the last one finished
 }
 
-// An UnknownOutcome is a run of an [UnknownOutcomeGroup].
-type UnknownOutcome struct {
+// An UnsettledRun is a run of an [UnsettledGroup].
+type UnsettledRun struct {
 	Run      [16]byte
 	Finished int64 // ns wall
 }

@@ -16,8 +16,8 @@ type StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQu
 	// runs without a due time, and does not visit the hours with less than a few hundred values.
 	CrowdedHours func(st *State) iter.Seq2[DueHour, Variety]
 
-	// UnknownOutcomes returns all groups, in no order, with at most sample runs of each.
-	UnknownOutcomes func(st *State, sample int) []UnknownOutcomeGroup
+	// UnsettledRuns returns all groups of a kind, in no order, with at most sample runs of each.
+	UnsettledRuns func(st *State, kind Unsettled, sample int) []UnsettledGroup
 
 	// MayLiftAttempts reports whether the process that executes a workflow can lift its attempt limit.
 	MayLiftAttempts func(run *Run) bool

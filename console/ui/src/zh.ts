@@ -756,6 +756,8 @@ export const zh = {
   'Merged calls': '合并的调用',
   Options: '选项',
   'At most once': '至多一次',
+  '{task} has failed cleanup steps: {n}': '{task} 有 {n} 个清理步骤失败',
+  'Retry each Undo or Finally step, or do its work and resolve it.': '请重试每个 Undo 或 Finally 步骤，或手动完成其工作后将其标记为已解决。',
   '{task} has runs with an unknown outcome: {n}': '{task} 有 {n} 次运行的结果未知',
   'Check whether each took effect, then resolve, retry or delete it.': '请逐一核实是否已生效，再手动完成、重试或删除。',
   'Circuit breaker tripped in {queue}': '{queue} 发生熔断',

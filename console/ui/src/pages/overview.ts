@@ -100,6 +100,11 @@ function sayNeed(x: Need): [title: Kids, say: Kids] {
         tx('{task} has runs with an unknown outcome: {n}', { task: id(v.task), n: v.count }),
         t('Check whether each took effect, then resolve, retry or delete it.'),
       ];
+    case 'failed_cleanup':
+      return [
+        tx('{task} has failed cleanup steps: {n}', { task: id(v.task), n: v.count }),
+        t('Retry each Undo or Finally step, or do its work and resolve it.'),
+      ];
     case 'health':
       if (v.problem === 'breaker_tripped' || v.problem === 'key_breakers_tripped') return [tx('Circuit breaker tripped in {queue}', { queue: id(v.queue) }), breakerText(x)];
       return [problemSentence(x), tx('Reported by node {id}.', { id: id(v.node) })];
