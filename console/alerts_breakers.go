@@ -43,7 +43,7 @@ func (h *overviewHTTPHandler) loadBreakers(q *apiRequest, in *alertRuleInput) (e
 	for i := range in.Causes {
 		c := &in.Causes[i]
 		tripped := slices.ContainsFunc(visible, func(p health.Problem) bool { return p.Subject == c.Queue })
-		if err == nil && tripped && c.N >= failing.MinFailures {
+		if err == nil && tripped && (c.N >= failing.MinFailures || c.Unrecovered) {
 			in.CauseGates[c.Cause], err = h.breakerOfCause(q, in, c)
 		}
 	}
@@ -53,7 +53,7 @@ func (h *overviewHTTPHandler) loadBreakers(q *apiRequest, in *alertRuleInput) (e
 // breakerOfCause returns the gate of the breaker that would stop all the latest runs of c, or "".
 func (h *overviewHTTPHandler) breakerOfCause(q *apiRequest, in *alertRuleInput, c *alerting.Cause) (string, error) {
 	f := q.scopeMatcher().RunFilter
-	f.Cause, f.FinishedSince, f.Limit = c.Cause, in.Now.Add(-overviewWindow), breakerSample
+	f.Cause, f.FinishedSince, f.Limit = c.Cause, earliest(c.Last, in.Now.Add(-overviewWindow)), breakerSample
 	keys := make(map[store.KeyID]bool)
 	for _, f := range failureFilters(f) {
 		err := forEachRun(q.ctx(), h.sched, f, func(r *scheduler.Run) { keys[store.KeyID{Queue: r.Queue, Tenant: r.Tenant, Key: r.Key}] = true })

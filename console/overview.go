@@ -26,6 +26,7 @@ type overviewHTTPHandler struct {
 	advisor   http.Handler // may be nil
 	hasBanner bool         // every page says that the console has no authentication
 
+	outages     failing.OutageJudge
 	causes      cachedValue[[]Cause]
 	signalWaits cachedValue[[]stepAwaitingSignal]
 	running     cachedValue[[]scheduler.Run]
@@ -33,7 +34,7 @@ type overviewHTTPHandler struct {
 }
 
 // overviewWindow is the period that the overview's metrics cover.
-const overviewWindow = 15 * time.Minute
+const overviewWindow = alerting.CausePeriod
 
 // overviewPeerTimeout keeps a dead node from delaying the overview.
 const overviewPeerTimeout = 300 * time.Millisecond
@@ -102,7 +103,7 @@ func (h *overviewHTTPHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (
 	}
 
 	h.loadUnsettled(q, s)
-	if err := cmp.Or(h.loadSchedules(q, s), h.loadBlockers(q, s), h.loadBreakers(q, s)); err != nil {
+	if err := cmp.Or(h.loadSchedules(q, s), h.loadOutages(q, s), h.loadBlockers(q, s), h.loadBreakers(q, s)); err != nil {
 		return err
 	}
 
@@ -132,6 +133,13 @@ func (h *overviewHTTPHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (
 		s.SignalWaits = append(s.SignalWaits, row)
 	}
 	return q.allowPartial(err)
+}
+
+func (h *overviewHTTPHandler) loadOutages(q *apiRequest, in *alertRuleInput) error {
+	if !q.scope.unrestricted() { // an outage is judged by the runs of all tenants
+		return nil
+	}
+	return q.allowPartial(internals.Error(in.LoadOutages(q.ctx(), h.sched, &h.outages), "list runs"))
 }
 
 type stepAwaitingSignal struct {

@@ -138,6 +138,7 @@ func TestWebhook_GroupsFailuresAndEscapesForSlack(t *testing.T) {
 		}
 		hook.expect(t, "\n&lt;!channel&gt; &amp; co")
 		time.Sleep(16 * time.Minute)
+		apitest.NoError(t, apitest.ErrOf(s.DeleteMany(t.Context(), scheduler.RunFilter{Tasks: []string{"charge"}})))
 		hook.expect(t, "[RESOLVED] shop: charge")
 	})
 }
@@ -161,6 +162,7 @@ func TestLongWebhook_ForbiddenAlertBlocksNoOtherAndShowsInHealth(t *testing.T) {
 		if !failing() {
 			t.Error("Health does not report the failed delivery")
 		}
+		apitest.NoError(t, apitest.ErrOf(s.DeleteMany(t.Context(), scheduler.RunFilter{Tasks: []string{"charge"}})))
 		time.Sleep(80 * time.Minute)
 		if hook.expect(t, "resolved Node"); failing() {
 			t.Error("Health still reports the failed delivery after it expired")

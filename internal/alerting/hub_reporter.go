@@ -51,6 +51,7 @@ func (r *hubReporter) check(ctx context.Context, connected time.Duration) (alert
 	if err := r.tracker.Observe(ctx, active); err != nil {
 		return nil, err
 	}
+	_ = r.evaluator.updateOutages(ctx, in, r.tracker.Store) // the next check repeats it, and the hub must get the alerts
 
 	listed := make(map[string]*listedIncident)
 	for record, err := range r.tracker.Store.All(ctx) {

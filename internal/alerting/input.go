@@ -43,7 +43,8 @@ type Input struct {
 	SitesGrouped    bool // Sites replaces the health problems of single sites
 	TicksIncomplete bool // more schedules may have ticks that did not run
 
-	jobs map[failing.Job]failing.Recent // only for the notifications of "escapement serve"
+	jobs         map[failing.Job]failing.Recent // only for the notifications of "escapement serve"
+	endedOutages []failing.OpenOutage
 }
 
 // A Workload reads the findings about runs, schedules and queues outside of a request.
@@ -66,6 +67,8 @@ type Cause struct {
 
 	Lost      bool // the newest run was lost with its worker
 	Recovered bool // see [failing.Outage]
+
+	Unrecovered bool // it is no longer frequent, but its outage lasts; see [Input.LoadOutages]
 }
 
 // A Schedule holds the recent ticks of a schedule.

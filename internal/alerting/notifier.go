@@ -63,6 +63,7 @@ type Notifier struct {
 	Filter             func(Alert) bool
 	OmitOutput         bool
 
+	evaluator *Evaluator
 	testClock *timeskip.Clock // nil outside of schedulertest.RealIO
 }
 
@@ -93,6 +94,7 @@ func (n *Notifier) Run(ctx context.Context) {
 
 	n.testClock = timeskip.From(ctx)
 	evaluator := NewEvaluator(n.Scheduler, n.Workload)
+	n.evaluator = evaluator
 	space := "console.webhook." + n.ID
 	cluster := alertSource{store: records.Open[notify.Incident[Alert]](n.Scheduler, space), observe: evaluator.ObserveCluster, urgent: evaluator.urgentAlerts, tenure: n.leadership}
 	if n.Recipients != nil { // an earlier release would resolve the incidents of single recipients
@@ -215,7 +217,10 @@ func (n *Notifier) check(ctx context.Context, source alertSource, tracker *notif
 			return pause, err
 		}
 	}
-	return pause, tracker.Observe(ctx, active)
+	if err := tracker.Observe(ctx, active); err != nil {
+		return pause, err
+	}
+	return pause, n.evaluator.updateOutages(ctx, in, source.store)
 }
 
 // filter removes the alerts that the receiver does not want.

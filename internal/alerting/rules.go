@@ -86,20 +86,23 @@ func (in *Input) usualCount(c *Cause) float64 {
 func (in *Input) hasCleared(n Alert) bool {
 	return n.Kind == "cause" && slices.ContainsFunc(in.Causes, func(c Cause) bool {
 		retrying := c.Retrying > 0 && in.Verdicts[failing.Job{Task: c.Task}].Retries != nil
-		return c.Cause == n.Values.Cause && c.Recovered && !retrying
+		return c.Cause == n.Values.Cause && c.Recovered && !c.Unrecovered && !retrying
 	})
 }
 
-// causeAlerts alerts on each frequent error of a handler.
+// causeAlerts alerts on each frequent error of a handler, until its task has recovered.
 func causeAlerts(in *Input) (alerts []Alert) {
 	for _, c := range in.Causes {
-		if c.Lost || !in.Verdicts.IsFrequent(c.Task, c.Failed, c.Retrying, in.usualCount(&c)) {
+		if !in.isFrequent(&c) && !c.Unrecovered {
 			continue
+		}
+		text := fmt.Sprintf("%s: %d failed permanently in the last 15 minutes, %d retrying.", plural(c.N, "run"), c.Failed, c.Retrying)
+		if c.N == 0 {
+			text = "The task has not recovered since its last failure."
 		}
 		alerts = append(alerts, Alert{
 			Kind: "cause", Level: "failed", Since: c.First, Proof: c.Error,
-			Title:  c.Task + " keeps failing with the same error",
-			Text:   fmt.Sprintf("%s: %d failed permanently in the last 15 minutes, %d retrying.", plural(c.N, "run"), c.Failed, c.Retrying),
+			Title: c.Task + " keeps failing with the same error", Text: text,
 			Values: About{Task: c.Task, Queue: c.Queue, Cause: c.Cause, Run: c.Run, Count: c.N, Failed: c.Failed, Retrying: c.Retrying},
 		})
 	}

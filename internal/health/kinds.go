@@ -179,6 +179,7 @@ var (
 	ScheduleFailed    = define("schedule_failing/final", Warning, Schedule, message.ScheduleFailed)
 	ScheduleStarved   = define("schedule_starved", Warning, Schedule, message.ScheduleStarved)
 	TaskFailing       = define("task_failing", Warning, Task, message.TaskFailing)
+	TaskGaveUp        = define("task_failing/final", Warning, Task, message.TaskGaveUp)
 	SlotsHeld         = define("slots_held", Warning, Task, message.SlotsHeld)
 	SlotsTimingOut    = define("slots_held/timeouts", Warning, Task, message.SlotsTimingOut)
 	WorkflowOversized = define("workflow_oversized", Warning, Task, message.WorkflowOversized)

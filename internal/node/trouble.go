@@ -34,6 +34,9 @@ type troubleDetector struct {
 	lastFailures map[scheduleFailure]health.Problem // cached, since they are read from history; zero for none
 	durations    attemptDurations
 	starved      map[string]starvedQueue // by the task whose timeouts starve it
+
+	outages        failing.OutageJudge
+	awaitsRecovery bool // the last check judged an outage whose runs have given up
 }
 
 // A scheduleFailure identifies a schedule's latest failed run.
@@ -50,7 +53,7 @@ func (d *troubleDetector) find(ctx context.Context) []health.Problem {
 		d.checkSlots(ctx),
 		d.runs.withOutdatedOptions(ctx, d.describeSchedules(ctx, found)),
 		health.Summarize(d.checkStarvation(&found.waiting), health.MoreStarvedSchedules),
-		d.runs.withOutdatedOptions(ctx, health.Summarize(d.describeTasks(found.stepTasks), health.MoreFailingTasks)),
+		d.runs.withOutdatedOptions(ctx, health.Summarize(d.describeTasks(ctx, found.stepTasks), health.MoreFailingTasks)),
 		health.Summarize(d.checkWorkflows(), health.MoreOversizedWorkflows),
 	)
 }
@@ -105,15 +108,6 @@ func (d *troubleDetector) describeSchedules(ctx context.Context, found *troubled
 	}
 	omitted := found.failed.Count - len(found.failed.IDs) + found.retrying.Count - len(found.retrying.IDs)
 	return health.SummarizeSample(problems, omitted, health.MoreFailingSchedules)
-}
-
-func (d *troubleDetector) describeTasks(except map[string]bool) (problems []health.Problem) {
-	for job, v := range failing.Judge(d.replica) {
-		if f := v.Retries; !except[job.Task] {
-			problems = append(problems, aboutRun(f.Run, health.TaskFailing.New(f.Task, f.Task, f.Runs, f.Run, errorExcerpt(f.Error))))
-		}
-	}
-	return problems
 }
 
 // checkStarvation reports the schedules whose run cannot start. Each check scans all leases.

@@ -68,7 +68,7 @@ func (m *troubleMonitor) run(ctx context.Context, detector *troubleDetector) {
 		case <-m.applied:
 			changed = time.Now()
 		default:
-			if mayIdle && (time.Since(changed) > detector.horizon()+troubleInterval || !m.hasLiveRuns()) {
+			if mayIdle && (time.Since(changed) > detector.horizon()+troubleInterval || !m.hasLiveRuns() && !detector.awaitsRecovery) {
 				select {
 				case <-m.applied:
 					changed = time.Now()

@@ -449,6 +449,7 @@ export const formats = {
   ScheduleFailed: "schedule %q has failed (runs in a row: %d): %s",
   ScheduleStarved: "schedule %q has been unable to start run %v for over ten minutes: %s",
   TaskFailing: "task %q keeps failing (retrying runs: %d, such as %v): %s",
+  TaskGaveUp: "task %q has not succeeded since its failing runs gave up: %s",
   SlotsHeld: "task %q has held %d of the %d slots of worker %q for over ten minutes (oldest run: %v); give it a timeout or a queue with a limit",
   SlotsTimingOut: "task %q of queue %q holds %d of %d slots with attempts that keep timing out, while queue %q waits for a slot; give its queue a lower limit, or raise the workers' concurrency",
   WorkflowOversized: "workflow %q keeps adding steps: run %v has %d, and the limit is %d; end its loop, or use ContinueAsNew or child workflows",

@@ -227,6 +227,7 @@ export const messagesZh: Record<MessageID, string> = {
   ScheduleFailed: '计划 {a} 已失败（连续 {b} 个运行）：{c}',
   ScheduleStarved: '计划 {a} 的运行 {b} 已超过十分钟无法开始：{C}',
   TaskFailing: '任务 {a} 持续失败（{b} 个运行正在重试，如 {c}）：{d}',
+  TaskGaveUp: '任务 {a} 的失败运行放弃重试后，该任务尚未成功过：{b}',
   SlotsHeld: '任务 {a} 占用 worker {d} 的 {c} 个槽位中的 {b} 个已超过十分钟（最早的运行：{e}）；可为其设置超时或带并发上限的队列',
   SlotsTimingOut: '队列 {b} 的任务 {a} 占用了 {d} 个槽位中的 {c} 个且不断超时，而队列 {e} 在等待槽位；可为其队列设置更低的并发上限，或调大 worker 的并发数',
   OtherRequirements: '此任务的其他运行还有别的要求未满足',

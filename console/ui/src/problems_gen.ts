@@ -124,6 +124,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'schedule_failing/final': 'ScheduleFailed',
   'schedule_starved': 'ScheduleStarved',
   'task_failing': 'TaskFailing',
+  'task_failing/final': 'TaskGaveUp',
   'slots_held': 'SlotsHeld',
   'slots_held/timeouts': 'SlotsTimingOut',
   'workflow_oversized': 'WorkflowOversized',

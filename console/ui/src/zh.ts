@@ -92,6 +92,7 @@ export const zh = {
   'upcoming ticks': '后续触发',
   'Issues that need attention': '待处理的问题',
   '{task} keeps failing with the same error': '{task} 因同一错误持续失败',
+  'The task has not recovered since its last failure.': '该任务自上次失败后尚未恢复。',
   '{m} failed permanently in the last 15 minutes, {k} retrying.': '最近 15 分钟内 {m} 个运行已最终失败，{k} 个仍在重试。',
   'This console has no authentication. A proxy or tunnel on this machine would open it to anyone.': '此控制台未启用身份验证。本机上的代理或隧道会使任何人都能访问它。',
   '{id} is skipping ticks': '{id} 正在跳过触发',

@@ -66,6 +66,7 @@ function sayNeed(x: Need): [title: Kids, say: Kids] {
   if (v.schedules) return [tx('Many schedules of {task} need attention', { task: id(v.task) }), t('{n} have ticks that failed or did not run since their last success.', { n: v.schedules })];
   switch (`${x.kind} ${v.outcome ?? ''}`.trim()) {
     case 'cause':
+      if (!v.count) return [tx('{task} keeps failing with the same error', { task: id(v.task) }), t('The task has not recovered since its last failure.')];
       return [
         tx('{task} keeps failing with the same error', { task: id(v.task) }),
         v.retrying

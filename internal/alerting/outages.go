@@ -1,0 +1,94 @@
+package alerting
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node/failing"
+	"github.com/escapement-go/scheduler/internal/notify"
+	"github.com/escapement-go/scheduler/internal/redact"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A cause raises an alert while it is frequent, which a long outage ceases to be: traffic
+// falls, or the baseline absorbs it. So a cause that has an incident becomes a
+// [failing.OpenOutage], whose alert lasts until the task recovers.
+
+// CausePeriod is the period whose failures are counted by cause.
+const CausePeriod = 15 * time.Minute
+
+// isFrequent reports whether c raises an alert by its recent failures alone.
+func (in *Input) isFrequent(c *Cause) bool {
+	return !c.Lost && in.Verdicts.IsFrequent(c.Task, c.Failed, c.Retrying, in.usualCount(c))
+}
+
+// LoadOutages adds the open outages that last to in.Causes. Call it after setting Causes, Baseline
+// and Verdicts. The outages may concern any tenant or queue.
+func (in *Input) LoadOutages(ctx context.Context, s *scheduler.Scheduler, judge *failing.OutageJudge) error {
+	replica := internals.Node(s).Replica
+	for _, o := range failing.OpenOutages(replica) {
+		i := slices.IndexFunc(in.Causes, func(c Cause) bool { return c.Cause == o.Cause.String() })
+		if o.Cause == 0 || i >= 0 && in.isFrequent(&in.Causes[i]) {
+			continue
+		}
+
+		switch run, err := judge.LastFailure(ctx, replica, o); {
+		case err != nil:
+			return err
+		case run == nil:
+			in.endedOutages = append(in.endedOutages, o)
+		case i >= 0:
+			in.Causes[i].Unrecovered = true
+		default:
+			in.Causes = append(in.Causes, newQuietCause(o, run))
+		}
+	}
+	return nil
+}
+
+// newQuietCause describes an outage that has no recent failures. last is its latest failed run.
+func newQuietCause(o failing.OpenOutage, last *store.Run) Cause {
+	line, _, _ := strings.Cut(redact.Text(last.More.Error), "\n")
+	return Cause{
+		Cause: o.Cause.String(), Task: o.Task, Queue: cmp.Or(last.Spec.Queue, scheduler.DefaultQueue), Error: line, Run: scheduler.RunID(last.ID),
+		First: time.Unix(0, o.Since).UTC(), Last: time.Unix(0, cmp.Or(last.Finished, last.Started)).UTC(), Unrecovered: true,
+	}
+}
+
+// updateOutages opens an outage for each frequent cause of in that has an incident, and deletes the
+// outages that have ended.
+func (e *Evaluator) updateOutages(ctx context.Context, in *Input, incidents notify.IncidentStore[Alert]) error {
+	if len(in.Causes)+len(in.endedOutages) == 0 {
+		return nil
+	}
+	reported := make(map[string]bool)
+	for r, err := range incidents.All(ctx) {
+		if err != nil {
+			return err
+		}
+		if a := &r.Value.Problem; a.Kind == "cause" && r.Value.Resolved.IsZero() {
+			reported[a.Values.Cause] = true
+		}
+	}
+
+	replica := internals.Node(e.sched).Replica
+	open, start := failing.OpenOutages(replica), in.Now.Add(-CausePeriod)
+	var opened []failing.OpenOutage
+	for i := range in.Causes {
+		c := &in.Causes[i]
+		cause, err := store.ParseCause(c.Cause)
+		o := failing.OpenOutage{Task: c.Task, Cause: cause, Since: max(c.First.UnixNano(), start.UnixNano())}
+		if err != nil || !reported[c.Cause] || !in.isFrequent(c) || slices.ContainsFunc(open, o.Same) {
+			continue
+		}
+		if o.Usual, err = failing.UsualShare(ctx, replica, c.Task, cause, start); err != nil {
+			return err
+		}
+		opened = append(opened, o)
+	}
+	return failing.UpdateOutages(ctx, replica, opened, in.endedOutages)
+}
