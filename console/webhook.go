@@ -47,7 +47,8 @@ type Webhook struct {
 	// that may kill the process is sent at once.
 	Delay time.Duration
 
-	// Filter selects the alerts to send, by default all. It may be called
+	// Filter selects the alerts to send, by default all. It also gets those that a more
+	// detailed alert covers, which are sent if it rejects that one. It may be called
 	// concurrently.
 	Filter func(Need) bool
 

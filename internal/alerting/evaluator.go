@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +24,7 @@ import (
 type Evaluator struct {
 	sched    *scheduler.Scheduler
 	workload Workload
+	filter   func(Alert) bool // selects the cluster-wide alerts that the receiver gets; nil for all
 
 	// allReadiness makes the readiness of every node a cluster-wide alert, for a receiver
 	// that only the leader can reach.
@@ -62,9 +64,12 @@ func (e *Evaluator) urgentAlerts() map[string]Alert {
 	alerts := make(map[string]Alert)
 	h := internals.Node(e.sched).Health()
 	for _, p := range h.Problems {
-		if p.Urgent() {
-			alert := newHealthAlert(h.Node, p)
-			alerts[alert.key()] = alert.forWebhook()
+		if !p.Urgent() {
+			continue
+		}
+		alert := newHealthAlert(h.Node, p)
+		if form := alert.forWebhook(); e.accepts(form) {
+			alerts[alert.key()] = form
 		}
 	}
 	return alerts
@@ -96,17 +101,13 @@ func (e *Evaluator) ObserveCluster(ctx context.Context, in *Input) (active notif
 	groups := sites.Groups(true)
 	in.Node, in.Sites = internals.Node(e.sched).Replica.ID(), sitestatus.Limit(groups)
 
-	// A redundant alert is not sent, but stays open if it was sent earlier.
+	// A redundant or filtered alert is not sent, but stays open if it was sent earlier.
 	alerts := allAlerts(in)
 	present := make(map[string]bool)
 	for _, a := range slices.Concat(alerts, siteAlerts(&Input{Sites: groups})) {
 		present[a.key()] = true
 	}
-	for _, a := range WithRemedies(ctx, e.sched, func(_, _ string) bool { return true }, withoutRedundant(alerts)) {
-		if !in.isOutdated(&a) {
-			active.Problems[a.key()] = a.forWebhook()
-		}
-	}
+	maps.Copy(active.Problems, e.selectAlerts(ctx, in, alerts))
 
 	reportsJobs := internals.Node(e.sched).Commands() != nil
 	if reportsJobs {

@@ -77,6 +77,7 @@ type alertSource struct {
 	merger  *symptomMerger              // may be nil
 	observe func(context.Context, *Input) (notify.ActiveProblems[Alert], error)
 	urgent  func() map[string]Alert // alerts to send at once, by key; it is cheap; may be nil
+	filter  func(Alert) bool        // nil if observe applies it
 
 	identify func(string, *notify.Incident[Alert]) // see [notify.IncidentTracker]; may be nil
 
@@ -94,7 +95,7 @@ func (n *Notifier) Run(ctx context.Context) {
 
 	n.testClock = timeskip.From(ctx)
 	evaluator := NewEvaluator(n.Scheduler, n.Workload)
-	n.evaluator = evaluator
+	evaluator.filter, n.evaluator = n.Filter, evaluator
 	space := "console.webhook." + n.ID
 	cluster := alertSource{store: records.Open[notify.Incident[Alert]](n.Scheduler, space), observe: evaluator.ObserveCluster, urgent: evaluator.urgentAlerts, tenure: n.leadership}
 	if n.Recipients != nil { // an earlier release would resolve the incidents of single recipients
@@ -105,7 +106,7 @@ func (n *Notifier) Run(ctx context.Context) {
 		cluster.merger = &symptomMerger{incidents: cluster.store, recipients: n.Recipients, reported: make(map[string]time.Time)}
 	}
 	memory := notify.MemoryStore[Alert]{}
-	own := alertSource{store: memory, observe: evaluator.observeReadiness, tenure: func(context.Context) (_, _ bool) { return true, true }}
+	own := alertSource{store: memory, observe: evaluator.observeReadiness, filter: n.Filter, tenure: func(context.Context) (_, _ bool) { return true, true }}
 	if n.KeepsState {
 		cluster.identify, own = n.addLabels, n.withLastingIdentity(own, memory)
 	}
@@ -166,7 +167,7 @@ func (n *Notifier) watch(ctx context.Context, source alertSource) {
 
 		var urgent map[string]Alert
 		if source.urgent != nil {
-			urgent = n.filter(source.urgent())
+			urgent = source.urgent()
 		}
 		err := tracker.OpenNow(ctx, urgent)
 		switch {
@@ -211,7 +212,9 @@ func (n *Notifier) check(ctx context.Context, source alertSource, tracker *notif
 	if err != nil {
 		return pause, err
 	}
-	active.Problems = n.filter(active.Problems)
+	if source.filter != nil {
+		maps.DeleteFunc(active.Problems, func(_ string, a Alert) bool { return !source.filter(a) })
+	}
 	if source.merger != nil {
 		if err := source.merger.merge(ctx, in, active.Problems); err != nil {
 			return pause, err
@@ -221,12 +224,6 @@ func (n *Notifier) check(ctx context.Context, source alertSource, tracker *notif
 		return pause, err
 	}
 	return pause, n.evaluator.updateOutages(ctx, in, source.store)
-}
-
-// filter removes the alerts that the receiver does not want.
-func (n *Notifier) filter(alerts map[string]Alert) map[string]Alert {
-	maps.DeleteFunc(alerts, func(_ string, a Alert) bool { return n.Filter != nil && !n.Filter(a) })
-	return alerts
 }
 
 // describeFailures reports the latest failed delivery. That raises an alert in turn,

@@ -41,10 +41,7 @@ func allAlerts(in *Input) []Alert {
 }
 
 func withoutRedundant(alerts []Alert) []Alert {
-	return slices.DeleteFunc(slices.Clone(alerts), func(n Alert) bool {
-		coverable := n.Values.Task != "" || n.Values.Schedule != ""
-		return coverable && slices.ContainsFunc(alerts, func(other Alert) bool { return other.covers(&n) })
-	})
+	return slices.DeleteFunc(slices.Clone(alerts), func(n Alert) bool { return n.coveredBy(alerts) != nil })
 }
 
 // covers reports whether alert n makes another redundant. Of the alerts about one failure,

@@ -1,0 +1,57 @@
+package alerting
+
+import (
+	"cmp"
+	"context"
+	"slices"
+)
+
+// selectAlerts returns the alerts that e's receiver gets, by key and in the form in which they are
+// sent. It filters them first, so an alert that the receiver does not get covers no other.
+func (e *Evaluator) selectAlerts(ctx context.Context, in *Input, alerts []Alert) map[string]Alert {
+	if e.filter == nil {
+		alerts = withoutRedundant(alerts)
+	}
+	alerts = WithRemedies(ctx, e.sched, func(_, _ string) bool { return true }, alerts)
+
+	var accepted, forms []Alert
+	for i := range alerts {
+		if in.isOutdated(&alerts[i]) {
+			continue
+		}
+		if form := sentForm(&alerts[i], alerts); e.accepts(form) {
+			accepted, forms = append(accepted, alerts[i]), append(forms, form)
+		}
+	}
+
+	selected := make(map[string]Alert)
+	for i := range accepted {
+		if accepted[i].coveredBy(accepted) == nil {
+			selected[accepted[i].key()] = forms[i]
+		}
+	}
+	return selected
+}
+
+// sentForm returns a as it is sent. If one of all covers it, it takes that alert's task and queue
+// where it has none. A filter that mutes a task or a queue thus mutes both.
+func sentForm(a *Alert, all []Alert) Alert {
+	form := a.forWebhook()
+	if cover := a.coveredBy(all); cover != nil {
+		form.Values.Task, form.Values.Queue = cmp.Or(a.Values.Task, cover.Values.Task), cmp.Or(a.Values.Queue, cover.Values.Queue)
+	}
+	return form
+}
+
+// coveredBy returns the first of alerts that makes n redundant, or nil.
+func (n *Alert) coveredBy(alerts []Alert) *Alert {
+	if n.Values.Task == "" && n.Values.Schedule == "" {
+		return nil
+	}
+	if i := slices.IndexFunc(alerts, func(other Alert) bool { return other.covers(n) }); i >= 0 {
+		return &alerts[i]
+	}
+	return nil
+}
+
+func (e *Evaluator) accepts(a Alert) bool { return e.filter == nil || e.filter(a) }
