@@ -22,9 +22,10 @@ import (
 
 // An Evaluator evaluates the alert rules outside of a request.
 type Evaluator struct {
-	sched    *scheduler.Scheduler
-	workload Workload
-	filter   func(Alert) bool // selects the cluster-wide alerts that the receiver gets; nil for all
+	sched       *scheduler.Scheduler
+	workload    Workload
+	filter      func(Alert) bool // selects the cluster-wide alerts that the receiver gets; nil for all
+	recurrences *recurrenceLog   // nil for a hub
 
 	// allReadiness makes the readiness of every node a cluster-wide alert, for a receiver
 	// that only the leader can reach.

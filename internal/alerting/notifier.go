@@ -96,6 +96,7 @@ func (n *Notifier) Run(ctx context.Context) {
 	n.testClock = timeskip.From(ctx)
 	evaluator := NewEvaluator(n.Scheduler, n.Workload)
 	evaluator.filter, n.evaluator = n.Filter, evaluator
+	evaluator.recurrences = &recurrenceLog{replica: internals.Node(n.Scheduler).Replica, receiver: n.ID}
 	space := "console.webhook." + n.ID
 	cluster := alertSource{store: records.Open[notify.Incident[Alert]](n.Scheduler, space), observe: evaluator.ObserveCluster, urgent: evaluator.urgentAlerts, tenure: n.leadership}
 	if n.Recipients != nil { // an earlier release would resolve the incidents of single recipients
@@ -137,6 +138,7 @@ func (n *Notifier) watch(ctx context.Context, source alertSource) {
 		if err := source.checkTenure(ctx); err != nil {
 			return err
 		}
+		_ = n.evaluator.recurrences.add(ctx, &incident) // at worst, a suggestion comes later
 		return n.send(ctx, sender, incident)
 	}
 	if n.NewRefresher != nil {

@@ -14,12 +14,19 @@ func (e *Evaluator) selectAlerts(ctx context.Context, in *Input, alerts []Alert)
 	}
 	alerts = WithRemedies(ctx, e.sched, func(_, _ string) bool { return true }, alerts)
 
+	var resolved resolutions
+	if e.recurrences != nil && len(alerts) > 0 {
+		resolved = e.recurrences.load(in.Now)
+	}
+
 	var accepted, forms []Alert
 	for i := range alerts {
 		if in.isOutdated(&alerts[i]) {
 			continue
 		}
-		if form := sentForm(&alerts[i], alerts); e.accepts(form) {
+		form := sentForm(&alerts[i], alerts)
+		resolved.advise(&form)
+		if e.accepts(form) {
 			accepted, forms = append(accepted, alerts[i]), append(forms, form)
 		}
 	}
