@@ -20,7 +20,7 @@ import (
 
 func TestLongWebhook_ManyFailingSchedulesHideNoOtherTask(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var hook webhookReceiver
+		var hook, ticks webhookReceiver
 		var repaired atomic.Bool
 		handle := func(context.Context, int) error {
 			if repaired.Load() {
@@ -29,7 +29,8 @@ func TestLongWebhook_ManyFailingSchedulesHideNoOtherTask(t *testing.T) {
 			return scheduler.Permanent(errors.New("declined"))
 		}
 		remind, wages := scheduler.NewJob[int]("remind"), scheduler.NewJob[int]("wages")
-		s := apitest.Start(t, hook.option(console.Webhook{}), scheduler.WithFunc(remind, handle), scheduler.WithFunc(wages, handle))
+		onlyTicks := console.WithWebhook(console.Webhook{URL: "https://ticks.invalid/", Transport: &ticks, Filter: func(n console.Need) bool { return n.Kind == "ticks" }})
+		s := apitest.Start(t, hook.option(console.Webhook{}), onlyTicks, scheduler.WithFunc(remind, handle), scheduler.WithFunc(wages, handle))
 		for i := range 250 {
 			apitest.NoError(t, s.Schedule(t.Context(), fmt.Sprint("customer-", i), scheduler.Every(20*time.Minute), remind.With(i)))
 		}
@@ -38,11 +39,13 @@ func TestLongWebhook_ManyFailingSchedulesHideNoOtherTask(t *testing.T) {
 
 		time.Sleep(20 * time.Minute)
 		hook.expect(t, "additional failing schedules: 241", "firing remind keeps failing", "firing wages failed")
-		time.Sleep(15 * time.Minute)
-		hook.expect(t, "firing 250 schedules of remind need attention", "resolved remind keeps failing")
+		ticks.expect(t, "firing 250 schedules of remind need attention", "firing wages failed")
+		time.Sleep(14 * time.Minute)
+		hook.expect(t)
 		repaired.Store(true)
 		time.Sleep(3 * time.Minute)
-		hook.expect(t, "resolved 250 schedules", "resolved Node", "resolved wages failed")
+		hook.expect(t, "resolved Node", "resolved remind keeps failing", "resolved wages failed")
+		ticks.expect(t, "resolved 250 schedules", "resolved wages failed")
 	})
 }
 
