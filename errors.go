@@ -301,7 +301,8 @@ func Permanent(err error) error { return worker.Permanent(err) }
 func IsPermanent(err error) bool { return worker.IsPermanent(err) }
 
 // RetryAfter wraps a handler error so that the run is retried after d, overriding
-// the task's backoff.
+// the task's backoff. In a queue whose [Breaker] has OnRetryAfter, the other runs of
+// the queue or key wait too.
 func RetryAfter(err error, d time.Duration) error { return worker.RetryAfter(err, d) }
 
 // Snooze returns an error that reschedules the run after d without counting as a failure.

@@ -39,7 +39,8 @@ type Queue struct {
 	// returns an [*OverloadedError] and ticks are recorded as [TickBlocked].
 	MaxWaiting int
 
-	// Breaker suspends the queue while most of its attempts fail.
+	// Breaker suspends the queue while most of its attempts fail, or for as long as
+	// a handler asks.
 	Breaker Breaker
 
 	// Routing chooses among workers with capacity. The default is [LeastLoaded].
@@ -102,41 +103,6 @@ func (r Routing) toStored() (string, error) {
 	return "", fmt.Errorf("routing %.40q: want %s, %s, %s or %s: %w", string(r), LeastLoaded, RoundRobin, Weighted, ByKey, ErrInvalid)
 }
 
-// A Breaker is a circuit breaker that stops a queue or key when most attempts fail, so
-// that a downstream outage does not exhaust the retries of pending runs. Ten
-// seconds after tripping it starts one probe run. Success resumes the runs;
-// failure doubles the delay, up to 10 minutes. [Scheduler.ResumeQueue] resets it.
-//
-// The zero Breaker is disabled. If any field is set, the others use their defaults.
-type Breaker struct {
-	Share  float64       // failure ratio that trips the breaker; default 0.8
-	Min    int           // minimum attempts in the window; default 20
-	Within time.Duration // length of the window; default 1 minute
-}
-
-type circuitBreakerJSON struct {
-	Share  float64 `json:"share"`
-	Min    int     `json:"min"`
-	Within string  `json:"within"`
-}
-
-// MarshalJSON implements [json.Marshaler].
-func (b Breaker) MarshalJSON() ([]byte, error) {
-	return json.Marshal(circuitBreakerJSON{b.Share, b.Min, b.Within.String()})
-}
-
-// UnmarshalJSON implements [json.Unmarshaler]. The "within" field is a duration
-// string such as "1m". Unknown fields are rejected.
-func (b *Breaker) UnmarshalJSON(data []byte) (err error) {
-	var decoded circuitBreakerJSON
-	if err := decodeStrict(data, &decoded); err != nil {
-		return err
-	}
-	*b = Breaker{Share: decoded.Share, Min: decoded.Min}
-	b.Within, err = parseDurationField("within", decoded.Within)
-	return err
-}
-
 // decodeStrict decodes JSON and rejects unknown fields, so that a typo cannot
 // silently disable a limit.
 func decodeStrict(data []byte, to any) error {
@@ -154,24 +120,6 @@ func parseDurationField(field, text string) (time.Duration, error) {
 		return 0, fmt.Errorf("%s: %v: %w", field, err, ErrInvalid)
 	}
 	return d, nil
-}
-
-func publicBreaker(b store.Breaker) Breaker {
-	return Breaker{b.Share, int(b.Min), time.Duration(b.Within)}
-}
-
-func (b Breaker) toStored(field string) (store.Breaker, error) {
-	switch {
-	case b == Breaker{}:
-		return store.Breaker{}, nil
-	case !(b.Share >= 0 && b.Share <= 1): // also rejects NaN
-		return store.Breaker{}, fmt.Errorf("%s.Share must be between 0 and 1, got %v: %w", field, b.Share, ErrInvalid)
-	case b.Min < 0 || b.Min > math.MaxInt32:
-		return store.Breaker{}, fmt.Errorf("%s.Min must be between 0 and 2147483647, got %d: %w", field, b.Min, ErrInvalid)
-	case b.Within < 0:
-		return store.Breaker{}, fmt.Errorf("%s.Within must not be negative, got %v: %w", field, b.Within, ErrInvalid)
-	}
-	return store.Breaker{Share: cmp.Or(b.Share, 0.8), Min: uint32(cmp.Or(b.Min, 20)), Within: int64(cmp.Or(b.Within, time.Minute))}, nil
 }
 
 // A Rate allows N evenly spaced run starts in each period of length Per; 10 per minute

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -256,8 +257,9 @@ func (c *schedulerConfig) declarations() *reconcile.Config {
 		HasTask: func(task string) bool {
 			return c.handlerSource(task).Handlers[task] != nil || slices.Contains(c.Tasks, task)
 		},
-		NoTasks: len(c.Handlers)+len(c.Tasks) == 0,
-		Codec:   c.Codec,
+		TaskNames: slices.Collect(maps.Keys(c.taskDefaults)),
+		NoTasks:   len(c.Handlers)+len(c.Tasks) == 0,
+		Codec:     c.Codec,
 	}
 }
 

@@ -123,7 +123,7 @@ type Explanation struct {
 //	overlap                   an earlier run of the schedule is unfinished
 //	order                     an earlier run of the key is unfinished; see [Queue].Ordered
 //	paused, tenant_paused     the run, queue or tenant is paused
-//	breaker, key_breaker      the circuit breaker of the queue or key has tripped
+//	breaker, key_breaker      the circuit breaker of the queue or key has tripped, or is on hold
 //	queue_active, key_active  the queue or key is at its limit of active runs
 //	tenant_limit              the tenant is at its concurrency limit
 //	queue_limit, key_limit    the queue or key is at its concurrency limit

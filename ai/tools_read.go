@@ -469,7 +469,7 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 	return p, nil
 }
 
-const breakerCloses = "when a probe run succeeds; a probe starts after 10s, and each failure doubles that, up to 10m; resuming the queue closes it at once"
+const breakerCloses = "when a probe run succeeds; a probe starts after 10s, and each failure doubles that, up to max_pause (default 10m); with on_retry_after, probes start once the delay that a handler returned has passed, which is normal operation; resuming the queue closes it at once"
 
 func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
 	ID string `json:"id" about:"a run ID, or its last 6 or more digits"`

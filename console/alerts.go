@@ -1,6 +1,8 @@
 package console
 
 import (
+	"maps"
+
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/alerting"
 )
@@ -41,7 +43,11 @@ func (s *Schedule) finding() alerting.Schedule {
 }
 
 func (q *Queue) finding() alerting.Queue {
-	out := alerting.Queue{QueueStats: q.QueueStats, Gates: q.Gates, Longest: q.Longest}
+	out := alerting.Queue{QueueStats: q.QueueStats, Gates: q.Gates, Longest: q.Longest, Held: q.held, OtherWait: q.otherWait}
+	if q.held && !q.failingKeys { // they do not cause the backlog
+		out.Gates = maps.Clone(q.Gates)
+		delete(out.Gates, "key_breaker")
+	}
 	if q.Oldest != nil {
 		out.Oldest = &q.Oldest.Run
 	}

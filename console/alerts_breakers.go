@@ -21,15 +21,17 @@ func (h *overviewHTTPHandler) loadBreakers(q *apiRequest, in *alertRuleInput) (e
 	var visible []health.Problem
 	for i := range in.queues {
 		queue := &in.queues[i]
-		if queue.KeyBreaker != (scheduler.Breaker{}) {
+		if queue.failingKeys {
 			for _, k := range h.queues.trippedKeys(q.scope, queue.Name) {
-				in.Tripped[queue.Name] = append(in.Tripped[queue.Name], alerting.TrippedKey{Key: k.Key, Tenant: k.Tenant})
+				if k.overdue || !queue.KeyBreaker.OnRetryAfter {
+					in.Tripped[queue.Name] = append(in.Tripped[queue.Name], alerting.TrippedKey{Key: k.Key, Tenant: k.Tenant})
+				}
 			}
 		}
 		if n := len(in.Tripped[queue.Name]); n > 0 {
 			visible = append(visible, health.KeyBreakersTripped.New(queue.Name, queue.Name, n).With(message.BreakerRemedy))
 		}
-		if queue.Closed && queue.Waiting > 0 { // the usual text counts the attempts of all tenants
+		if queue.failing && queue.Waiting > 0 { // the usual text counts the attempts of all tenants
 			visible = append(visible, health.BreakerTripped.New(queue.Name).With(message.BreakerRemedy))
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/alerting"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/node/failing"
 )
 
 // loadQueues loads the queues that may raise an alert, and the runs that lack a worker.
@@ -27,7 +28,7 @@ func (h *overviewHTTPHandler) loadQueues(q *apiRequest, in *alertRuleInput) erro
 
 	var tripped []listingRank
 	for queue := range queuesInScope(q, h.sched) {
-		if queue.Shut.Pause > 0 || queue.TrippedKeys > 0 {
+		if stopped, keys := failing.Breakers(&queue); stopped || keys > 0 {
 			tripped = append(tripped, listingRank{name: queue.Name, waiting: reader.counts[queue.Name].waiting()})
 		}
 	}

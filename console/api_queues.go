@@ -29,12 +29,19 @@ type Queue struct {
 	Oldest  *Run   `json:"oldest,omitempty"`  // the oldest ready run
 	Ended   []int  `json:"ended,omitempty"`   // finished runs of the last hour, by minute enqueued
 
+	// HeldUntil is set while a breaker with on_retry_after holds the queue. Probe runs start
+	// from that time, until one succeeds.
+	HeldUntil time.Time `json:"held_until,omitzero"`
+
 	// These are set only when one queue is read.
 	Drain          *Drain       `json:"drain,omitempty"`           // set if runs are ready
 	Tripped        []TrippedKey `json:"tripped,omitempty"`         // the first 100 keys whose circuit breaker has tripped
 	TrippedOmitted int          `json:"tripped_omitted,omitempty"` // the number of other such keys
 
 	Warnings []Warning `json:"warnings,omitempty"` // likely mistakes in the request; only in the response to a write
+
+	held, failing, failingKeys bool          // for alerts; see [dispatch.QueueBacklog] and [failing.Breakers]
+	otherWait                  time.Duration // likewise
 }
 
 type workerDemandQuery struct {
@@ -86,14 +93,14 @@ type queueLimitsPatch struct {
 	Rate       *scheduler.Rate    `json:"rate,omitempty"`        // start rate limit: {"n": 10, "per": "1m", "burst": 2}
 	KeyRate    *scheduler.Rate    `json:"key_rate,omitempty"`    // start rate limit per key
 	MaxWaiting *int               `json:"max_waiting,omitempty"` // enqueues beyond this backlog are rejected
-	Breaker    *scheduler.Breaker `json:"breaker,omitempty"`     // circuit breaker: {"share": 0.8, "min": 20, "within": "1m"}
+	Breaker    *breakerPatch      `json:"breaker,omitempty"`     // circuit breaker: {"share": 0.8, "min": 20, "within": "1m", "max_pause": "10m"} or {"on_retry_after": true}
 	Routing    *scheduler.Routing `json:"routing,omitempty"`     // least_loaded, round_robin, weighted, by_key
 
-	Ordered      *bool              `json:"ordered,omitempty"`        // execute each key's runs one at a time, in enqueue order
-	MaxActive    *int               `json:"max_active,omitempty"`     // limit on started and unfinished runs, including waiting workflows
-	KeyMaxActive *int               `json:"key_max_active,omitempty"` // limit on started and unfinished runs per key
-	KeyBreaker   *scheduler.Breaker `json:"key_breaker,omitempty"`    // circuit breaker per key
-	StrictRate   *bool              `json:"strict_rate,omitempty"`    // crashed and interrupted attempts count against rate limits
+	Ordered      *bool         `json:"ordered,omitempty"`        // execute each key's runs one at a time, in enqueue order
+	MaxActive    *int          `json:"max_active,omitempty"`     // limit on started and unfinished runs, including waiting workflows
+	KeyMaxActive *int          `json:"key_max_active,omitempty"` // limit on started and unfinished runs per key
+	KeyBreaker   *breakerPatch `json:"key_breaker,omitempty"`    // circuit breaker per key
+	StrictRate   *bool         `json:"strict_rate,omitempty"`    // crashed and interrupted attempts count against rate limits
 }
 
 type tenantInput struct {
@@ -211,4 +218,8 @@ type TrippedKey struct {
 	Tenant   string `json:"tenant,omitempty"`
 	Failed   int    `json:"failed"`   // failed attempts when it tripped
 	Attempts int    `json:"attempts"` // all attempts at that time
+
+	HeldUntil time.Time `json:"held_until,omitzero"` // as for a queue; failed and attempts then count the refusals
+
+	overdue bool // see [store.Shut]
 }

@@ -38,7 +38,10 @@ func (h *queueHTTPHandler) trippedKeys(scope Scope, queue string) (all []Tripped
 		var breaker store.Shut
 		n.Replica.View(func(st *store.State) { breaker = st.KeyBreaker(id) })
 		if breaker.Pause > 0 { // it may have been reset since
-			all = append(all, TrippedKey{Key: id.Key, Tenant: id.Tenant, Failed: int(breaker.Failed), Attempts: int(breaker.Of)})
+			all = append(all, TrippedKey{
+				Key: id.Key, Tenant: id.Tenant, Failed: int(breaker.Failed), Attempts: int(breaker.Of),
+				HeldUntil: holdEnd(h.sched, breaker), overdue: breaker.Overdue,
+			})
 		}
 	}
 	slices.SortFunc(all, func(a, b TrippedKey) int { return cmp.Or(cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(a.Key, b.Key)) })

@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/node/failing"
 	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -213,6 +214,12 @@ func (r *queueReader) row(stats scheduler.QueueStats, backlog dispatch.QueueBack
 	row := &Queue{QueueStats: stats, Ready: int(counts.ready), Retrying: int(counts.retrying), Later: int(counts.later)}
 	if oldest != nil {
 		row.Oldest, row.Longest = new(r.q.runSummary(*oldest)), r.h.now().Sub(oldest.Due).Round(time.Millisecond).String()
+	}
+	row.held, row.otherWait = backlog.Held, backlog.OtherWait
+	if stats.Closed || stats.TrippedKeys > 0 {
+		stored := internals.Node(r.h.sched).Replica.Queue(stats.Name)
+		stopped, keys := failing.Breakers(stored)
+		row.HeldUntil, row.failing, row.failingKeys = holdEnd(r.h.sched, stored.Shut), stopped, keys > 0
 	}
 	if len(r.q.scope.Tenants) > 0 {
 		row.Waiting, row.Leased = counts.waiting(), int(counts.leased)

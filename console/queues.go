@@ -121,6 +121,9 @@ func (h *queueHTTPHandler) update(q *apiRequest, in updateQueueLimitsInput) (Que
 		return Queue{}, err
 	}
 
+	if err := cmp.Or(in.Body.Breaker.checkKeepsNewFields("breaker", next.Breaker), in.Body.KeyBreaker.checkKeepsNewFields("key_breaker", next.KeyBreaker)); err != nil {
+		return Queue{}, err
+	}
 	if err := mergeSettings(queuespec.Queue, &next, in.Body); err != nil {
 		return Queue{}, err
 	}

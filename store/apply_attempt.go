@@ -128,6 +128,7 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 		h.finalizer.handlerStopped(RevokedLease{rep.Run, rep.Fence, session})
 		return CodeStale
 	}
+	hold := h.queues.followReport(r, rep)
 	if r.AtSite() {
 		h.finishAtSite(r, rep)
 		return OK
@@ -140,11 +141,11 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 		}
 	}
 
-	return h.endAttempt(r, *r, rep)
+	return h.endAttempt(r, *r, rep, hold)
 }
 
 // endAttempt finishes or reschedules run r according to rep. n is the copy of r to update.
-func (h *attemptCommandHandler) endAttempt(r *Run, n Run, rep *Report) Code {
+func (h *attemptCommandHandler) endAttempt(r *Run, n Run, rep *Report, hold holdEffect) Code {
 	n.Started = rep.Started
 	if rep.Outcome.handlerReturned() {
 		h.recordSurvival(&n, rep.Outcome)
@@ -195,7 +196,15 @@ func (h *attemptCommandHandler) endAttempt(r *Run, n Run, rep *Report) Code {
 		n.Attempt--
 		h.fail(r, &n, rep, false)
 	case OutcomeFailed, OutcomeRetryAfter:
+		if hold.waivesAttempt(r) {
+			h.fail(r, &n, rep, h.finalizer.blocksCleanup(r))
+			break
+		}
 		n.Failures++
+		if hold == startsHold {
+			n.More = n.cloneMore()
+			n.More.Holds++
+		}
 		h.restoreLimitIfLeftBehind(&n)
 		h.fail(r, &n, rep, n.Failures >= n.Spec.Retry.Attempts || h.finalizer.blocksCleanup(r))
 	default:

@@ -172,7 +172,7 @@ func (f *runFinalizer) propagateToOwner(step *Run) {
 	st := n.editSteps()
 	st.AtMostOnce, st.StrictSteps = st.AtMostOnce || atMostOnce, st.StrictSteps || strict
 	if progress {
-		n.Failures = 0
+		n.Failures, n.More.Holds = 0, 0
 	}
 	if len(leases) > 0 {
 		f.awaitStop(n.ID, st, leases)

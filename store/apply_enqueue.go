@@ -287,7 +287,7 @@ func (r *Run) beginRetry(now int64) {
 	r.More.Revived++
 	r.More.Quarantine, r.More.Merged = nil, nil
 	r.More.Site = r.HubSource()
-	r.More.Unread, r.More.Failing, r.More.TimedOut = 0, 0, false
+	r.More.Unread, r.More.Failing, r.More.Holds, r.More.TimedOut = 0, 0, 0, false
 	r.setDeadline(now)
 }
 

@@ -80,7 +80,7 @@ func (h *attemptCommandHandler) lateResult(c *LateResult) Result {
 	if r == nil || !r.AcceptsLateResult(rep) {
 		return Result{Code: CodeOutdated, Run: id}
 	}
-	return Result{Code: h.endAttempt(r, r.withoutLostAttempt(row.More.Attempts), rep)}
+	return Result{Code: h.endAttempt(r, r.withoutLostAttempt(row.More.Attempts), rep, noHold)}
 }
 
 // correctFailure replaces the history row of a run that failed because its worker was lost.

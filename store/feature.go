@@ -104,6 +104,12 @@ var features = append([]versionGatedFeature{
 	{"Queue.KeyBreaker", Level2, func(c *Command) bool {
 		return c.Queue != nil && (c.Queue.KeyBreaker.Min > 0 || c.QueuePart == QueueKeyShut)
 	}},
+	{"Breaker.OnRetryAfter", format.RetryAfterHolds.Level(), func(c *Command) bool {
+		return c.Queue != nil && (c.Queue.Breaker.OnRetryAfter || c.Queue.KeyBreaker.OnRetryAfter)
+	}},
+	{"Breaker.MaxPause", format.BreakerMaxPause.Level(), func(c *Command) bool {
+		return c.Queue != nil && (c.Queue.Breaker.MaxPause != 0 || c.Queue.KeyBreaker.MaxPause != 0)
+	}},
 	{"storing a typed error", format.TypedErrors.Level(), usesTypedErrors},
 	{"moving a run off an overloaded worker", format.Moves.Level(), func(c *Command) bool { return c.Kind == KindMove }},
 	{"recording the sender of a signal", format.SignalSender.Level(), func(c *Command) bool { return c.Signal != nil && !c.Signal.Sender.IsZero() }},

@@ -24,6 +24,12 @@ func format10Records() map[string]record {
 	records["lifted-attempts"] = &store.Spec{Task: "t", LiftedAttempts: true}
 	records["lifted-attempts-steps"] = &store.AddSteps{LiftAttempts: true}
 
+	records["holding-queue"] = &store.Queue{
+		Name: "q", Breaker: store.Breaker{Min: 1, OnRetryAfter: true}, KeyBreaker: store.Breaker{Min: 1, MaxPause: 2},
+		Shut: store.Shut{Since: 1, Asked: 2, Announced: 3, Spent: 4, Overdue: true},
+	}
+	records["holding-run"] = &store.RunMore{Holds: 1}
+
 	meta := records["meta"].(*store.Meta)
 	meta.Format, meta.Level = store.Level10, store.Level10
 

@@ -258,8 +258,13 @@ func (r Rate) describe() string { // such as "90/1m0s"
 }
 
 func (b Breaker) describe() string {
-	if b.Min == 0 {
+	switch {
+	case b.Min == 0:
 		return "none"
+	case b.OnRetryAfter:
+		return "on_retry_after"
+	case b.MaxPause != 0:
+		return fmt.Sprintf("%g/%d/%v, max_pause %v", b.Share, b.Min, time.Duration(b.Within), time.Duration(b.MaxPause))
 	}
 	return fmt.Sprintf("%g/%d/%v", b.Share, b.Min, time.Duration(b.Within))
 }

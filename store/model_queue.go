@@ -1,5 +1,7 @@
 package store
 
+//msgp:ignore Breaker
+
 import (
 	"cmp"
 	"math"
@@ -253,7 +255,35 @@ type Breaker struct {
 	Share  float64 `msg:"s,omitempty"`
 	Min    uint32  `msg:"m,omitempty"`
 	Within int64   `msg:"w,omitempty"` // ns
+
+	// MaxPause is the longest time between probes, in ns; 0 means ten minutes. Level 10.
+	MaxPause int64 `msg:"p,omitempty" json:",omitempty"`
+
+	// OnRetryAfter makes [OutcomeRetryAfter] trip it, and nothing else. Min is then 1, and
+	// the other fields are zero. Level 10.
+	OnRetryAfter bool `msg:"r,omitempty" json:",omitempty"`
 }
+
+// encodedBreaker carries the generated codec for [Breaker]. Generating the codec on Breaker
+// itself would change its public methods from value to pointer receivers.
+type encodedBreaker struct {
+	Share        float64 `msg:"s,omitempty"`
+	Min          uint32  `msg:"m,omitempty"`
+	Within       int64   `msg:"w,omitempty"`
+	MaxPause     int64   `msg:"p,omitempty"`
+	OnRetryAfter bool    `msg:"r,omitempty"`
+}
+
+// MarshalMsg implements msgp.Marshaler.
+func (b Breaker) MarshalMsg(to []byte) ([]byte, error) { return (*encodedBreaker)(&b).MarshalMsg(to) }
+
+// UnmarshalMsg implements msgp.Unmarshaler.
+func (b *Breaker) UnmarshalMsg(data []byte) ([]byte, error) {
+	return (*encodedBreaker)(b).UnmarshalMsg(data)
+}
+
+// Msgsize implements msgp.Sizer.
+func (b Breaker) Msgsize() int { return (*encodedBreaker)(&b).Msgsize() }
 
 // IsZero reports whether there is no breaker.
 func (b Breaker) IsZero() bool { return b == Breaker{} }
@@ -267,6 +297,14 @@ type Shut struct {
 	Failed uint32 `msg:"f,omitempty"` // failed attempts when it tripped
 	Of     uint32 `msg:"o,omitempty"` // total attempts when it tripped
 	Fence  uint64 `msg:"g,omitempty"` // last lease before it tripped; later ones are probes
+
+	// The rest is set only by a breaker with OnRetryAfter, for which Failed and Of count the
+	// refusals, and Fence precedes the last. The times are in ns elapsed. Level 10.
+	Since     int64 `msg:"s,omitempty" json:",omitempty"` // the first refusal
+	Asked     int64 `msg:"a,omitempty" json:",omitempty"` // the end of the hold; unlike Until, probes do not move it
+	Announced int64 `msg:"e,omitempty" json:",omitempty"` // the end that the early refusals announced
+	Spent     int64 `msg:"m,omitempty" json:",omitempty"` // the last start of an at-most-once probe, or else Since
+	Overdue   bool  `msg:"l,omitempty" json:",omitempty"` // refusals continue well beyond Announced
 }
 
 // IsZero reports whether s is empty, as it is while the circuit breaker is not tripped.

@@ -7,103 +7,6 @@ import (
 )
 
 // MarshalMsg implements msgp.Marshaler
-func (z Breaker) MarshalMsg(b []byte) (o []byte, err error) {
-	o = msgp.Require(b, z.Msgsize())
-	// check for omitted fields
-	zb0001Len := uint32(3)
-	var zb0001Mask uint8 /* 3 bits */
-	_ = zb0001Mask
-	if z.Share == 0 {
-		zb0001Len--
-		zb0001Mask |= 0x1
-	}
-	if z.Min == 0 {
-		zb0001Len--
-		zb0001Mask |= 0x2
-	}
-	if z.Within == 0 {
-		zb0001Len--
-		zb0001Mask |= 0x4
-	}
-	// variable map header, size zb0001Len
-	o = append(o, 0x80|uint8(zb0001Len))
-
-	// skip if no fields are to be emitted
-	if zb0001Len != 0 {
-		if (zb0001Mask & 0x1) == 0 { // if not omitted
-			// string "s"
-			o = append(o, 0xa1, 0x73)
-			o = msgp.AppendFloat64(o, z.Share)
-		}
-		if (zb0001Mask & 0x2) == 0 { // if not omitted
-			// string "m"
-			o = append(o, 0xa1, 0x6d)
-			o = msgp.AppendUint32(o, z.Min)
-		}
-		if (zb0001Mask & 0x4) == 0 { // if not omitted
-			// string "w"
-			o = append(o, 0xa1, 0x77)
-			o = msgp.AppendInt64(o, z.Within)
-		}
-	}
-	return
-}
-
-// UnmarshalMsg implements msgp.Unmarshaler
-func (z *Breaker) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	var field []byte
-	_ = field
-	var zb0001 uint32
-	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err)
-		return
-	}
-	for zb0001 > 0 {
-		zb0001--
-		field, bts, err = msgp.ReadMapKeyZC(bts)
-		if err != nil {
-			err = msgp.WrapError(err)
-			return
-		}
-		switch msgp.UnsafeString(field) {
-		case "s":
-			z.Share, bts, err = msgp.ReadFloat64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Share")
-				return
-			}
-		case "m":
-			z.Min, bts, err = msgp.ReadUint32Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Min")
-				return
-			}
-		case "w":
-			z.Within, bts, err = msgp.ReadInt64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Within")
-				return
-			}
-		default:
-			bts, err = msgp.Skip(bts)
-			if err != nil {
-				err = msgp.WrapError(err)
-				return
-			}
-		}
-	}
-	o = bts
-	return
-}
-
-// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z Breaker) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size
-	return
-}
-
-// MarshalMsg implements msgp.Marshaler
 func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -324,42 +227,10 @@ func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 		if (zb0001Mask & 0x100) == 0 { // if not omitted
 			// string "b"
 			o = append(o, 0xa1, 0x62)
-			// check for omitted fields
-			zb0004Len := uint32(3)
-			var zb0004Mask uint8 /* 3 bits */
-			_ = zb0004Mask
-			if z.Breaker.Share == 0 {
-				zb0004Len--
-				zb0004Mask |= 0x1
-			}
-			if z.Breaker.Min == 0 {
-				zb0004Len--
-				zb0004Mask |= 0x2
-			}
-			if z.Breaker.Within == 0 {
-				zb0004Len--
-				zb0004Mask |= 0x4
-			}
-			// variable map header, size zb0004Len
-			o = append(o, 0x80|uint8(zb0004Len))
-
-			// skip if no fields are to be emitted
-			if zb0004Len != 0 {
-				if (zb0004Mask & 0x1) == 0 { // if not omitted
-					// string "s"
-					o = append(o, 0xa1, 0x73)
-					o = msgp.AppendFloat64(o, z.Breaker.Share)
-				}
-				if (zb0004Mask & 0x2) == 0 { // if not omitted
-					// string "m"
-					o = append(o, 0xa1, 0x6d)
-					o = msgp.AppendUint32(o, z.Breaker.Min)
-				}
-				if (zb0004Mask & 0x4) == 0 { // if not omitted
-					// string "w"
-					o = append(o, 0xa1, 0x77)
-					o = msgp.AppendInt64(o, z.Breaker.Within)
-				}
+			o, err = z.Breaker.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Breaker")
+				return
 			}
 		}
 		if (zb0001Mask & 0x200) == 0 { // if not omitted
@@ -389,42 +260,10 @@ func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "kb"
 			o = append(o, 0xa2, 0x6b, 0x62)
-			// check for omitted fields
-			zb0005Len := uint32(3)
-			var zb0005Mask uint8 /* 3 bits */
-			_ = zb0005Mask
-			if z.KeyBreaker.Share == 0 {
-				zb0005Len--
-				zb0005Mask |= 0x1
-			}
-			if z.KeyBreaker.Min == 0 {
-				zb0005Len--
-				zb0005Mask |= 0x2
-			}
-			if z.KeyBreaker.Within == 0 {
-				zb0005Len--
-				zb0005Mask |= 0x4
-			}
-			// variable map header, size zb0005Len
-			o = append(o, 0x80|uint8(zb0005Len))
-
-			// skip if no fields are to be emitted
-			if zb0005Len != 0 {
-				if (zb0005Mask & 0x1) == 0 { // if not omitted
-					// string "s"
-					o = append(o, 0xa1, 0x73)
-					o = msgp.AppendFloat64(o, z.KeyBreaker.Share)
-				}
-				if (zb0005Mask & 0x2) == 0 { // if not omitted
-					// string "m"
-					o = append(o, 0xa1, 0x6d)
-					o = msgp.AppendUint32(o, z.KeyBreaker.Min)
-				}
-				if (zb0005Mask & 0x4) == 0 { // if not omitted
-					// string "w"
-					o = append(o, 0xa1, 0x77)
-					o = msgp.AppendInt64(o, z.KeyBreaker.Within)
-				}
+			o, err = z.KeyBreaker.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "KeyBreaker")
+				return
 			}
 		}
 		if (zb0001Mask & 0x4000) == 0 { // if not omitted
@@ -456,37 +295,37 @@ func (z *Queue) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "cl"
 			o = append(o, 0xa2, 0x63, 0x6c)
 			// check for omitted fields
-			zb0006Len := uint32(3)
-			var zb0006Mask uint8 /* 3 bits */
-			_ = zb0006Mask
+			zb0004Len := uint32(3)
+			var zb0004Mask uint8 /* 3 bits */
+			_ = zb0004Mask
 			if z.Calls.N == 0 {
-				zb0006Len--
-				zb0006Mask |= 0x1
+				zb0004Len--
+				zb0004Mask |= 0x1
 			}
 			if z.Calls.Per == 0 {
-				zb0006Len--
-				zb0006Mask |= 0x2
+				zb0004Len--
+				zb0004Mask |= 0x2
 			}
 			if z.Calls.Burst == 0 {
-				zb0006Len--
-				zb0006Mask |= 0x4
+				zb0004Len--
+				zb0004Mask |= 0x4
 			}
-			// variable map header, size zb0006Len
-			o = append(o, 0x80|uint8(zb0006Len))
+			// variable map header, size zb0004Len
+			o = append(o, 0x80|uint8(zb0004Len))
 
 			// skip if no fields are to be emitted
-			if zb0006Len != 0 {
-				if (zb0006Mask & 0x1) == 0 { // if not omitted
+			if zb0004Len != 0 {
+				if (zb0004Mask & 0x1) == 0 { // if not omitted
 					// string "n"
 					o = append(o, 0xa1, 0x6e)
 					o = msgp.AppendUint32(o, z.Calls.N)
 				}
-				if (zb0006Mask & 0x2) == 0 { // if not omitted
+				if (zb0004Mask & 0x2) == 0 { // if not omitted
 					// string "p"
 					o = append(o, 0xa1, 0x70)
 					o = msgp.AppendInt64(o, z.Calls.Per)
 				}
-				if (zb0006Mask & 0x4) == 0 { // if not omitted
+				if (zb0004Mask & 0x4) == 0 { // if not omitted
 					// string "b"
 					o = append(o, 0xa1, 0x62)
 					o = msgp.AppendUint32(o, z.Calls.Burst)
@@ -659,45 +498,10 @@ func (z *Queue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "b":
-			var zb0004 uint32
-			zb0004, bts, err = msgp.ReadMapHeaderBytes(bts)
+			bts, err = z.Breaker.UnmarshalMsg(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Breaker")
 				return
-			}
-			for zb0004 > 0 {
-				zb0004--
-				field, bts, err = msgp.ReadMapKeyZC(bts)
-				if err != nil {
-					err = msgp.WrapError(err, "Breaker")
-					return
-				}
-				switch msgp.UnsafeString(field) {
-				case "s":
-					z.Breaker.Share, bts, err = msgp.ReadFloat64Bytes(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Breaker", "Share")
-						return
-					}
-				case "m":
-					z.Breaker.Min, bts, err = msgp.ReadUint32Bytes(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Breaker", "Min")
-						return
-					}
-				case "w":
-					z.Breaker.Within, bts, err = msgp.ReadInt64Bytes(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Breaker", "Within")
-						return
-					}
-				default:
-					bts, err = msgp.Skip(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Breaker")
-						return
-					}
-				}
 			}
 		case "s":
 			bts, err = z.Shut.UnmarshalMsg(bts)
@@ -724,45 +528,10 @@ func (z *Queue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "kb":
-			var zb0005 uint32
-			zb0005, bts, err = msgp.ReadMapHeaderBytes(bts)
+			bts, err = z.KeyBreaker.UnmarshalMsg(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "KeyBreaker")
 				return
-			}
-			for zb0005 > 0 {
-				zb0005--
-				field, bts, err = msgp.ReadMapKeyZC(bts)
-				if err != nil {
-					err = msgp.WrapError(err, "KeyBreaker")
-					return
-				}
-				switch msgp.UnsafeString(field) {
-				case "s":
-					z.KeyBreaker.Share, bts, err = msgp.ReadFloat64Bytes(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "KeyBreaker", "Share")
-						return
-					}
-				case "m":
-					z.KeyBreaker.Min, bts, err = msgp.ReadUint32Bytes(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "KeyBreaker", "Min")
-						return
-					}
-				case "w":
-					z.KeyBreaker.Within, bts, err = msgp.ReadInt64Bytes(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "KeyBreaker", "Within")
-						return
-					}
-				default:
-					bts, err = msgp.Skip(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "KeyBreaker")
-						return
-					}
-				}
 			}
 		case "sr":
 			z.StrictRate, bts, err = msgp.ReadBoolBytes(bts)
@@ -795,14 +564,14 @@ func (z *Queue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "cl":
-			var zb0006 uint32
-			zb0006, bts, err = msgp.ReadMapHeaderBytes(bts)
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadMapHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Calls")
 				return
 			}
-			for zb0006 > 0 {
-				zb0006--
+			for zb0004 > 0 {
+				zb0004--
 				field, bts, err = msgp.ReadMapKeyZC(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Calls")
@@ -879,7 +648,7 @@ func (z *Queue) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Queue) Msgsize() (s int) {
-	s = 3 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.Uint32Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + msgp.StringPrefixSize + len(z.Routing) + 2 + 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + z.Shut.Msgsize() + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 3 + msgp.BoolSize + 3 + msgp.StringPrefixSize + len(z.Like) + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + msgp.StringPrefixSize + len(z.MaxUses) + 3 + msgp.StringPrefixSize + len(z.MaxUsesPerRun) + 2 + msgp.StringPrefixSize + len(z.App) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
+	s = 3 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.Uint32Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + msgp.StringPrefixSize + len(z.Routing) + 2 + z.Breaker.Msgsize() + 2 + z.Shut.Msgsize() + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + z.KeyBreaker.Msgsize() + 3 + msgp.BoolSize + 3 + msgp.StringPrefixSize + len(z.Like) + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + 1 + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 3 + msgp.StringPrefixSize + len(z.MaxUses) + 3 + msgp.StringPrefixSize + len(z.MaxUsesPerRun) + 2 + msgp.StringPrefixSize + len(z.App) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
 	return
 }
 
@@ -1069,8 +838,8 @@ func (z Rated) Msgsize() (s int) {
 func (z *Shut) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(5)
-	var zb0001Mask uint8 /* 5 bits */
+	zb0001Len := uint32(10)
+	var zb0001Mask uint16 /* 10 bits */
 	_ = zb0001Mask
 	if z.Until == 0 {
 		zb0001Len--
@@ -1091,6 +860,26 @@ func (z *Shut) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Fence == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10
+	}
+	if z.Since == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x20
+	}
+	if z.Asked == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x40
+	}
+	if z.Announced == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x80
+	}
+	if z.Spent == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x100
+	}
+	if z.Overdue == false {
+		zb0001Len--
+		zb0001Mask |= 0x200
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1121,6 +910,31 @@ func (z *Shut) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "g"
 			o = append(o, 0xa1, 0x67)
 			o = msgp.AppendUint64(o, z.Fence)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "s"
+			o = append(o, 0xa1, 0x73)
+			o = msgp.AppendInt64(o, z.Since)
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "a"
+			o = append(o, 0xa1, 0x61)
+			o = msgp.AppendInt64(o, z.Asked)
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "e"
+			o = append(o, 0xa1, 0x65)
+			o = msgp.AppendInt64(o, z.Announced)
+		}
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
+			// string "m"
+			o = append(o, 0xa1, 0x6d)
+			o = msgp.AppendInt64(o, z.Spent)
+		}
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "l"
+			o = append(o, 0xa1, 0x6c)
+			o = msgp.AppendBool(o, z.Overdue)
 		}
 	}
 	return
@@ -1174,6 +988,36 @@ func (z *Shut) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Fence")
 				return
 			}
+		case "s":
+			z.Since, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Since")
+				return
+			}
+		case "a":
+			z.Asked, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Asked")
+				return
+			}
+		case "e":
+			z.Announced, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Announced")
+				return
+			}
+		case "m":
+			z.Spent, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Spent")
+				return
+			}
+		case "l":
+			z.Overdue, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Overdue")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1188,6 +1032,133 @@ func (z *Shut) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Shut) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint64Size
+	s = 1 + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *encodedBreaker) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
+	_ = zb0001Mask
+	if z.Share == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Min == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Within == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	if z.MaxPause == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	if z.OnRetryAfter == false {
+		zb0001Len--
+		zb0001Mask |= 0x10
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "s"
+			o = append(o, 0xa1, 0x73)
+			o = msgp.AppendFloat64(o, z.Share)
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "m"
+			o = append(o, 0xa1, 0x6d)
+			o = msgp.AppendUint32(o, z.Min)
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "w"
+			o = append(o, 0xa1, 0x77)
+			o = msgp.AppendInt64(o, z.Within)
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "p"
+			o = append(o, 0xa1, 0x70)
+			o = msgp.AppendInt64(o, z.MaxPause)
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "r"
+			o = append(o, 0xa1, 0x72)
+			o = msgp.AppendBool(o, z.OnRetryAfter)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *encodedBreaker) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "s":
+			z.Share, bts, err = msgp.ReadFloat64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Share")
+				return
+			}
+		case "m":
+			z.Min, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Min")
+				return
+			}
+		case "w":
+			z.Within, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Within")
+				return
+			}
+		case "p":
+			z.MaxPause, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "MaxPause")
+				return
+			}
+		case "r":
+			z.OnRetryAfter, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "OnRetryAfter")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *encodedBreaker) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Float64Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize
 	return
 }

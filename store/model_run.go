@@ -171,6 +171,9 @@ type RunMore struct {
 	// Run.Failures, it is never reset. Level 2.
 	FailedAttempts uint32 `msg:"fa,omitempty"`
 
+	// Holds counts those of Run.Failures that tripped a [Breaker] with OnRetryAfter. Level 10.
+	Holds uint32 `msg:"hd,omitempty" json:",omitempty"`
+
 	// State for [Queue].Ordered, MaxActive and KeyMaxActive. Level 2.
 	OwnAdmission bool   `msg:"oa,omitempty"` // they apply to this step; see [State.StepNeedsAdmission]
 	OrderOffset  int64  `msg:"oo,omitempty"` // added to Run.Created, orders the runs of a key

@@ -1250,8 +1250,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(50)
-	var zb0001Mask uint64 /* 50 bits */
+	zb0001Len := uint32(51)
+	var zb0001Mask uint64 /* 51 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1369,89 +1369,93 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x10000000
 	}
-	if z.OwnAdmission == false {
+	if z.Holds == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20000000
 	}
-	if z.OrderOffset == 0 {
+	if z.OwnAdmission == false {
 		zb0001Len--
 		zb0001Mask |= 0x40000000
 	}
-	if z.ActiveFrom == 0 {
+	if z.OrderOffset == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x80000000
 	}
-	if z.Debounce == nil {
+	if z.ActiveFrom == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x100000000
 	}
-	if z.Rescheduled == 0 {
+	if z.Debounce == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000000
 	}
-	if z.Overridden == 0 {
+	if z.Rescheduled == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x400000000
 	}
-	if z.EndedWithParent == false {
+	if z.Overridden == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x800000000
 	}
-	if z.Effects == 0 {
+	if z.EndedWithParent == false {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000
 	}
-	if z.Progress == nil {
+	if z.Effects == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000
 	}
-	if z.Typed == nil {
+	if z.Progress == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000
 	}
-	if z.Move == nil {
+	if z.Typed == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000000
 	}
-	if z.Site == nil {
+	if z.Move == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000000
 	}
-	if z.Suspicion == nil {
+	if z.Site == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000000
 	}
-	if z.Quarantine == nil {
+	if z.Suspicion == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000000
 	}
-	if z.Resolution == nil {
+	if z.Quarantine == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000000000
 	}
-	if z.LostFence == 0 {
+	if z.Resolution == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000000
 	}
-	if z.Lost == nil {
+	if z.LostFence == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x200000000000
 	}
-	if z.Kept == nil {
+	if z.Lost == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000000000
 	}
-	if z.Attempts == nil {
+	if z.Kept == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000000000
 	}
-	if z.Steps == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000000
 	}
-	if z.Streams == nil {
+	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000000
+	}
+	if z.Streams == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4000000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1667,21 +1671,26 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendUint32(o, z.FailedAttempts)
 		}
 		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
+			// string "hd"
+			o = append(o, 0xa2, 0x68, 0x64)
+			o = msgp.AppendUint32(o, z.Holds)
+		}
+		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
 			// string "oa"
 			o = append(o, 0xa2, 0x6f, 0x61)
 			o = msgp.AppendBool(o, z.OwnAdmission)
 		}
-		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
 			// string "oo"
 			o = append(o, 0xa2, 0x6f, 0x6f)
 			o = msgp.AppendInt64(o, z.OrderOffset)
 		}
-		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
 			// string "af"
 			o = append(o, 0xa2, 0x61, 0x66)
 			o = msgp.AppendUint64(o, z.ActiveFrom)
 		}
-		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
 			// string "db"
 			o = append(o, 0xa2, 0x64, 0x62)
 			if z.Debounce == nil {
@@ -1694,27 +1703,27 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
 			// string "rs"
 			o = append(o, 0xa2, 0x72, 0x73)
 			o = msgp.AppendInt64(o, z.Rescheduled)
 		}
-		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
 			// string "ov"
 			o = append(o, 0xa2, 0x6f, 0x76)
 			o = msgp.AppendUint64(o, z.Overridden)
 		}
-		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
 			// string "wp"
 			o = append(o, 0xa2, 0x77, 0x70)
 			o = msgp.AppendBool(o, z.EndedWithParent)
 		}
-		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
 			// string "ef"
 			o = append(o, 0xa2, 0x65, 0x66)
 			o = msgp.AppendUint8(o, uint8(z.Effects))
 		}
-		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
 			// string "cp"
 			o = append(o, 0xa2, 0x63, 0x70)
 			if z.Progress == nil {
@@ -1727,7 +1736,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
 			// string "te"
 			o = append(o, 0xa2, 0x74, 0x65)
 			if z.Typed == nil {
@@ -1760,7 +1769,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
 			// string "mv"
 			o = append(o, 0xa2, 0x6d, 0x76)
 			if z.Move == nil {
@@ -1793,7 +1802,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
 			// string "si"
 			o = append(o, 0xa2, 0x73, 0x69)
 			if z.Site == nil {
@@ -1806,7 +1815,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
 			// string "su"
 			o = append(o, 0xa2, 0x73, 0x75)
 			if z.Suspicion == nil {
@@ -1819,7 +1828,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
 			// string "qu"
 			o = append(o, 0xa2, 0x71, 0x75)
 			if z.Quarantine == nil {
@@ -1832,7 +1841,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
 			// string "rv"
 			o = append(o, 0xa2, 0x72, 0x76)
 			if z.Resolution == nil {
@@ -1845,12 +1854,12 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000000) == 0 { // if not omitted
 			// string "lf"
 			o = append(o, 0xa2, 0x6c, 0x66)
 			o = msgp.AppendUint64(o, z.LostFence)
 		}
-		if (zb0001Mask & 0x200000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000000) == 0 { // if not omitted
 			// string "la"
 			o = append(o, 0xa2, 0x6c, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Lost)))
@@ -1862,7 +1871,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000000) == 0 { // if not omitted
 			// string "kr"
 			o = append(o, 0xa2, 0x6b, 0x72)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Kept)))
@@ -1874,7 +1883,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000000000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
@@ -1886,7 +1895,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x1000000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1899,7 +1908,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000000000) == 0 { // if not omitted
 			// string "sm"
 			o = append(o, 0xa2, 0x73, 0x6d)
 			if z.Streams == nil {
@@ -2256,6 +2265,12 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.FailedAttempts, bts, err = msgp.ReadUint32Bytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "FailedAttempts")
+				return
+			}
+		case "hd":
+			z.Holds, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Holds")
 				return
 			}
 		case "oa":
@@ -2656,7 +2671,7 @@ func (z *RunMore) Msgsize() (s int) {
 	} else {
 		s += 1 + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
 	}
-	s += 3 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Trace) + 2 + msgp.BytesPrefixSize + len(z.Checkpoint) + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + msgp.BoolSize + 3 + msgp.Int64Size + 3 + msgp.Uint64Size + 3
+	s += 3 + msgp.Uint32Size + 2 + msgp.StringPrefixSize + len(z.Trace) + 2 + msgp.BytesPrefixSize + len(z.Checkpoint) + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + msgp.Uint32Size + 3 + msgp.BoolSize + 3 + msgp.Int64Size + 3 + msgp.Uint64Size + 3
 	if z.Debounce == nil {
 		s += msgp.NilSize
 	} else {

@@ -38,15 +38,16 @@ const manyFailures = 8
 const stuckFailures = 11
 
 // isRetrying reports whether r's handler has failed and will be called again. A
-// programming error is left to [State.Misuses].
+// programming error is left to [State.Misuses], and a refusal that started a hold to its breaker.
 func (r *Run) isRetrying() bool {
-	return r != nil && r.Failures > 0 && r.More != nil && !r.Becomes().Final() && r.FailurePause() == nil && r.Misuse() == ""
+	return r != nil && r.Failures > r.holds() && r.More != nil && !r.Becomes().Final() && r.FailurePause() == nil && r.Misuse() == ""
 }
 
 // isStuck reports whether the retrying run r keeps failing and, since its limit is lifted, will
-// never end by itself. Like LongRuns, it uses only fields that eviction keeps.
+// never end by itself, or is refused while others succeed. Like LongRuns, it uses only fields that
+// eviction keeps.
 func (r *Run) isStuck() bool {
-	if !r.Spec.LiftedAttempts || r.Failures < 2 || r.Started-r.Created < int64(LongFailure) {
+	if !r.Spec.LiftedAttempts && r.holds() < maxHoldsPerRun || r.Failures < 2 || r.Started-r.Created < int64(LongFailure) {
 		return false
 	}
 	return r.Failures >= stuckFailures || r.Spec.Retry.Delay(r.Failures-1, 0) >= int64(LongFailure)
@@ -62,7 +63,7 @@ func (r *Run) Failing() (f Failing) {
 		return Failing{Task: r.Spec.Task, Runs: 1}
 	}
 
-	f = Failing{Task: r.Spec.Task, First: r.Created, Last: r.Started, Failures: r.Failures, Run: r.ID, Error: r.More.Error, Runs: 1}
+	f = Failing{Task: r.Spec.Task, First: r.Created, Last: r.Started, Failures: r.Failures - r.holds(), Run: r.ID, Error: r.More.Error, Runs: 1}
 	if st := r.Steps(); st != nil {
 		f.steps = st.Added
 	}
@@ -77,7 +78,7 @@ func (r *Run) Failing() (f Failing) {
 	}
 
 	seen := uint32(0)
-	for i := len(r.More.Attempts) - 1; i >= 0 && seen < r.Failures; i-- {
+	for i := len(r.More.Attempts) - 1; i >= 0 && seen < f.Failures; i-- {
 		a := &r.More.Attempts[i]
 		if a.Outcome != OutcomeFailed && a.Outcome != OutcomeRetryAfter {
 			continue
@@ -85,7 +86,7 @@ func (r *Run) Failing() (f Failing) {
 		if seen++; seen == 1 {
 			f.Last, f.Error = a.Finished, cmp.Or(a.Error, f.Error) // eviction may have dropped it
 		}
-		if seen == r.Failures {
+		if seen == f.Failures {
 			f.First = a.Finished
 		}
 	}

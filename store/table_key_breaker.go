@@ -15,6 +15,9 @@ func (t *queueTable) putKeyBreaker(key KeyID, next Shut) {
 	if q.KeyBreaker.Min == 0 || key.Key == "" { // the breaker may have been removed
 		return
 	}
+	if q.KeyBreaker.OnRetryAfter && next.Pause > 0 { // the leader only lets holds expire
+		return
+	}
 	next.Fence = t.meta.Fence
 	if current, tripped := q.trippedKeys[key]; tripped {
 		next.Fence = current.Fence
@@ -25,7 +28,7 @@ func (t *queueTable) putKeyBreaker(key KeyID, next Shut) {
 func (t *queueTable) setKeyBreaker(q *queueState, key KeyID, next Shut) {
 	row := keyBreakerRecord(key, next)
 	if next.Pause == 0 {
-		delete(q.trippedKeys, key)
+		q.reset(key)
 		t.dirty.Records[row.ID()] = nil
 		return
 	}
@@ -37,7 +40,20 @@ func (q *queueState) trip(key KeyID, state Shut) {
 	if q.trippedKeys == nil {
 		q.trippedKeys = make(map[KeyID]Shut)
 	}
+	if q.trippedKeys[key].Overdue {
+		q.overdueKeys--
+	}
 	q.trippedKeys[key] = state
+	if state.Overdue {
+		q.overdueKeys++
+	}
+}
+
+func (q *queueState) reset(key KeyID) {
+	if q.trippedKeys[key].Overdue {
+		q.overdueKeys--
+	}
+	delete(q.trippedKeys, key)
 }
 
 func (q *queueState) keyBreaker(r *Run) Shut {

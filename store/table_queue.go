@@ -70,6 +70,7 @@ type queueState struct {
 
 	admission   AdmissionCounts
 	trippedKeys map[KeyID]Shut // see [Queue].KeyBreaker
+	overdueKeys int            // those of trippedKeys with Overdue
 
 	pendingKeys, repeatedKeys int32                             // see [varietyCounter]
 	keysByHour                map[storebridge.DueHour]keyCounts // see [dueHourCounter]
@@ -190,10 +191,10 @@ func (t *queueTable) checkStart(r *Run) Code {
 func (t *queueTable) chargeStart(r *Run) {
 	queue := t.queuesFor(r.Spec)[0]
 	if state := queue.keyBreaker(r); state.Pause > 0 {
-		t.setKeyBreaker(queue, r.KeyID(), state.After(t.meta.Elapsed))
+		t.setKeyBreaker(queue, r.KeyID(), state.afterProbe(r, t.meta.Elapsed))
 	}
 	if queue.Shut.Pause > 0 {
-		queue.Shut = queue.Shut.After(t.meta.Elapsed)
+		queue.Shut = queue.Shut.afterProbe(r, t.meta.Elapsed)
 		rec := queue.Queue
 		t.dirty.Queues[rec.Name] = &rec
 	}
@@ -249,7 +250,7 @@ func (t *queueTable) put(q *Queue, part QueuePart) Result {
 			rec.Shut = Shut{}
 		}
 	case QueueShut:
-		if rec.Breaker.Min > 0 { // the breaker may have been removed
+		if rec.Breaker.Min > 0 && !rec.Breaker.OnRetryAfter { // the breaker may have been removed or replaced
 			rec.Shut = q.Shut
 			switch {
 			case q.Shut.Pause == 0:
@@ -539,13 +540,14 @@ type QueueStats struct {
 
 	Active      int // see [AdmissionCounts]
 	TrippedKeys int // keys whose circuit breaker has tripped
+	OverdueKeys int // those with [Shut].Overdue
 }
 
 // Queue returns a queue's configuration and counts. Unknown queues have no limits.
 func (t *queueTable) Queue(name string) QueueStats { return t.peek(name).stats() }
 
 func (q *queueState) stats() QueueStats {
-	return QueueStats{q.Queue, q.waiting, q.leased, q.yielded, q.dequeued, q.admission.Active, len(q.trippedKeys)}
+	return QueueStats{q.Queue, q.waiting, q.leased, q.yielded, q.dequeued, q.admission.Active, len(q.trippedKeys), q.overdueKeys}
 }
 
 // KeyAtWork returns the number of runs that count against a concurrency key's limit.

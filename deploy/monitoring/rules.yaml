@@ -118,9 +118,14 @@ groups:
 
       - alert: QueueBacklog
         # Adjust this to your latency target.
-        expr: max by (queue) (escapement_queue_oldest_age_seconds) > 300
+        expr: max by (queue) (escapement_queue_oldest_age_seconds) > 300 unless max by (queue) (max_over_time(escapement_queue_held[10m])) > 0
         labels: {severity: warning}
         annotations: {summary: "A run of queue {{ $labels.queue }} has been ready for more than five minutes"}
+
+      - alert: HoldOverdue
+        expr: max by (queue) (escapement_queue_overdue_holds) > 0
+        labels: {severity: warning}
+        annotations: {summary: "Queue {{ $labels.queue }} or one of its keys is on hold for longer than announced"}
 
       - alert: HighStartLatency
         expr: histogram_quantile(0.99, sum by (le) (rate(escapement_run_start_lateness_seconds_bucket[5m]))) > 1

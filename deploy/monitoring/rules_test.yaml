@@ -225,6 +225,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'escapement_queue_oldest_age_seconds{queue="partner"}', values: 0+60x30}
+      - {series: 'escapement_queue_held{queue="partner"}', values: 1x30}
+      - {series: 'escapement_queue_overdue_holds{queue="partner"}', values: 0x20 1x10}
+    alert_rule_test:
+      - {alertname: QueueBacklog, eval_time: 15m}
+      - {alertname: HoldOverdue, eval_time: 15m}
+      - alertname: HoldOverdue
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, queue: partner}
+            exp_annotations: {summary: "Queue partner or one of its keys is on hold for longer than announced"}
+
+  - interval: 1m
+    input_series:
       - {series: 'escapement_run_start_lateness_seconds_bucket{le="1"}', values: 0+60x10 600x30}
       - {series: 'escapement_run_start_lateness_seconds_bucket{le="5"}', values: 0+60x40}
       - {series: 'escapement_run_start_lateness_seconds_bucket{le="+Inf"}', values: 0+60x40}

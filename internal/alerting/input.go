@@ -97,6 +97,9 @@ type Queue struct {
 	Gates   map[string]int // due runs, by the start condition that blocks them
 	Oldest  *scheduler.Run // the oldest ready run, if any
 	Longest string         // its wait
+
+	Held      bool          // see [dispatch.QueueBacklog]
+	OtherWait time.Duration // likewise
 }
 
 // A TrippedKey is a key whose circuit breaker has tripped.

@@ -36,8 +36,12 @@ func (b Blocker) subject() string {
 	return ""
 }
 
-// IsBacklogged reports whether a run of q has been ready for [BacklogAge].
+// IsBacklogged reports whether a run of q has been ready for [BacklogAge], other than
+// because of a hold that ends as announced.
 func (in *Input) IsBacklogged(q *Queue) bool {
+	if q.Held && q.OtherWait < BacklogAge {
+		return false
+	}
 	return q.Oldest != nil && in.Now.Sub(q.Oldest.Due) >= BacklogAge
 }
 

@@ -36,7 +36,7 @@ var limitExamples = []limitExample{
 	{"007", `"007"`, `007`, `007`},
 	{scheduler.ByKey, `"by_key"`, `by_key`, `by_key`},
 	{scheduler.Rate{N: 9, Per: time.Hour, Burst: 2}, `{"n":9,"per":"1h","burst":2}`, `{n: 9, per: 1h, burst: 2}`, `n=9,per=1h,burst=2`},
-	{scheduler.Breaker{Share: 0.5, Min: 3, Within: time.Hour}, `{"share":0.5,"min":3,"within":"1h"}`, `{share: 0.5, min: 3, within: 1h}`, `share=0.5,min=3,within=1h`},
+	{scheduler.Breaker{Share: 0.5, Min: 3, Within: time.Hour, MaxPause: time.Minute}, `{"share":0.5,"min":3,"within":"1h","max_pause":"1m"}`, `{share: 0.5, min: 3, within: 1h, max_pause: 1m}`, `share=0.5,min=3,within=1h,max_pause=1m`},
 	{scheduler.NewResources(map[string]int{"cpu": 0, "gpu": scheduler.Unlimited}), `{"cpu":0,"gpu":-1}`, `{cpu: 0, gpu: unlimited}`, `cpu=0,gpu=unlimited`},
 }
 
@@ -114,7 +114,11 @@ func (sh *shell) wantQueue(name string, want scheduler.Queue) {
 }
 
 func TestLongQueueSettings_SurviveEveryInterface(t *testing.T) {
-	fields := limitFields[scheduler.Queue](t, queuespec.Queue)
+	fields := append(limitFields[scheduler.Queue](t, queuespec.Queue), limitField{
+		limitExample{scheduler.Breaker{OnRetryAfter: true}, `{"on_retry_after":true}`, `{on_retry_after: true}`, `on_retry_after=true`}, "breaker", "Breaker",
+	}, limitField{
+		limitExample{scheduler.Breaker{OnRetryAfter: true}, `{"on_retry_after":true}`, `{on_retry_after: true}`, `on_retry_after=true`}, "key_breaker", "KeyBreaker",
+	})
 	withServer(t, func(sh *shell) {
 		fromWorker := func(name, settings string) {
 			q, err := apitest.Root.DecodeQueue(name, []byte(settings))
@@ -136,7 +140,7 @@ func TestLongQueueSettings_SurviveEveryInterface(t *testing.T) {
 				time.Sleep(time.Second) // the API limits the rate of writes
 
 				var want scheduler.Queue
-				name, other := via+"-"+f.name, fields[(i+1)%len(fields)]
+				name, other := fmt.Sprint(via, i, "-", f.name), fields[(i+1)%len(fields)]
 				f.set(&want)
 				set(name, f)
 				sh.wantQueue(name, want)

@@ -63,6 +63,9 @@ func (d *Dispatcher) apply(st *store.State, b *store.Batch, results []store.Resu
 func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.Result) {
 	switch {
 	case c.Lease != nil && (res.Code != store.OK || res.Each != nil):
+		for _, id := range c.Lease.Runs {
+			d.limits.followHolds(st, st.LiveRun(id))
+		}
 		for _, id := range d.tracker.rejected(st, c.Lease, res) {
 			if r := st.LiveRun(id); r != nil && r.State == store.Scheduled {
 				d.timers.arm(st, r, appliedAt(st))
@@ -72,6 +75,7 @@ func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.
 	case c.Complete != nil && (res.Code != store.OK || res.Each != nil):
 		for i := range c.Complete.Reports {
 			d.tracker.keep(st, c.Complete.Reports[i].Run)
+			d.limits.followHolds(st, st.LiveRun(c.Complete.Reports[i].Run))
 		}
 	case c.Kind == store.KindCancel && res.Code == store.OK:
 		d.tracker.recallLock(st.LiveRun(c.Run.ID))
@@ -85,7 +89,7 @@ func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.
 		d.timers.startRejected(st, c.Start, res)
 	case c.QueuePart == store.QueueKeyShut && c.Queue != nil:
 		if k := d.limits.key(store.KeyNamed(c.Queue.Name)); k != nil {
-			k.syncBreaker(st)
+			k.syncBreaker(st, st.Meta().Elapsed)
 		}
 	case c.Defaults != nil, c.Open != nil, c.End != nil:
 		d.timers.ticks.checkSoon()
@@ -111,6 +115,9 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now clockReadi
 	}
 	if e.Run != nil && len(e.Run.Spec.Labels) > 0 {
 		d.shards.track(e.Run)
+	}
+	if e.Fence != 0 {
+		d.limits.followHolds(st, e.Run)
 	}
 
 	switch e.Kind {

@@ -38,6 +38,11 @@ type UnschedulableRun struct {
 type QueueBacklog struct {
 	First BlockedRun    `json:"first,omitzero"` // the oldest; zero if all wait for their key's order
 	Gates []GateBacklog `json:"gates"`
+
+	// Held is set if a hold explains the wait of some runs; see [Dispatcher.HoldExplainsWait].
+	// OtherWait is then the longest wait of the rest.
+	Held      bool          `json:"held,omitempty"`
+	OtherWait time.Duration `json:"other_wait,omitempty"`
 }
 
 // A GateBacklog describes the runs of a queue that one gate blocks.
@@ -149,6 +154,7 @@ func (d *Dispatcher) Backlog(q BacklogQuery) *Backlog {
 			if gate == "worker" && p.queue.Rate.N > 0 && free.hasSlotFor(p) {
 				gate = "queue_rate" // its next token is about to be used
 			}
+			queue.addWait(&d.ready, h, first.Wait, now.elapsed)
 			g := queue.add(gate, len(h.entries), first)
 			if g.First == first && explained[name] {
 				heads[[2]string{name, g.Gate}] = h

@@ -113,8 +113,8 @@ type benchFixture struct {
 
 const benchSlots = 16
 
-func newBenchFixture(b *testing.B) *benchFixture {
-	b.Helper()
+func newBenchFixture(tb testing.TB) *benchFixture {
+	tb.Helper()
 	m := &benchFixture{fixture: &fixture{st: store.NewState(), wall: noon, elapsed: noon}}
 	m.d = dispatch.New(dispatch.Config{
 		Kick: func() {}, Now: func() (int64, int64) { return m.wall, m.elapsed },

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -10,32 +11,34 @@ import (
 
 // circuitBreaker counts the recent attempts of a queue or concurrency key for its
 // [store.Breaker]. When the breaker trips, runs pause for ten seconds, and then a
-// trial attempt (a probe) starts. Each failed probe doubles the pause, up to ten
-// minutes. If a probe is still running after a further pause, another may start.
+// trial attempt (a probe) starts. Each failed probe doubles the pause, up to its
+// MaxPause. If a probe is still running after a further pause, another may start.
 //
 // Only trips and resets are replicated. A new leader restarts the counts, but a
-// tripped breaker stays tripped.
+// tripped breaker stays tripped. A breaker with OnRetryAfter counts nothing; see hold.go.
 type circuitBreaker struct {
 	half   int64     // start of the current half window, elapsed ns
 	failed [2]uint32 // current and previous half window
 	of     [2]uint32
+
+	drainsUntil int64 // see [circuitBreaker.explainsWait]; elapsed ns
 }
 
 const (
 	firstPause = int64(10 * time.Second)
-	lastPause  = int64(10 * time.Minute)
+	lastPause  = int64(10 * time.Minute) // unless MaxPause is set
 )
 
 // recordAttempt counts a finished attempt and trips or resets the circuit breakers
 // of its queue and concurrency key.
 func (lim *rateAndConcurrencyLimiter) recordAttempt(l *leaseState, outcome store.Outcome) {
 	q := l.queue
-	if q.Breaker.Min > 0 {
+	if q.Breaker.Min > 0 && !q.Breaker.OnRetryAfter {
 		if next := q.record(q.Breaker, q.Shut, l.probe, outcome, lim.elapsed); next != q.Shut {
 			lim.setBreaker(q, next)
 		}
 	}
-	if q.KeyBreaker.Min > 0 && l.key != nil {
+	if q.KeyBreaker.Min > 0 && !q.KeyBreaker.OnRetryAfter && l.key != nil {
 		lim.recordKeyAttempt(l, outcome)
 	}
 }
@@ -57,18 +60,19 @@ func (k *circuitBreaker) record(cfg store.Breaker, state store.Shut, probe bool,
 		return state
 	}
 
+	longest := cmp.Or(cfg.MaxPause, lastPause)
 	switch {
 	case state.Pause == 0:
 		k.count(cfg.Within/2, elapsed, failed)
 		all, bad := k.of[0]+k.of[1], k.failed[0]+k.failed[1]
 		if all >= cfg.Min && float64(bad) >= cfg.Share*float64(all) {
-			state = store.Shut{Until: elapsed + firstPause, Pause: firstPause, Failed: bad, Of: all}
+			state = store.Shut{Pause: min(firstPause, longest), Failed: bad, Of: all}.After(elapsed)
 		}
 	case !probe: // it started before the breaker tripped
 	case failed == 0:
 		state = store.Shut{}
 	default:
-		state.Pause = min(2*state.Pause, lastPause)
+		state.Pause = min(2*state.Pause, longest)
 		state.Until = elapsed + state.Pause
 	}
 	return state
@@ -105,6 +109,18 @@ func (lim *rateAndConcurrencyLimiter) proposeBreakers(e *logEntryBuilder) {
 }
 
 func (q *queueState) breakerReason(elapsed int64) string {
-	return fmt.Sprintf(message.BreakerTripped,
-		q.Name, q.Shut.Failed, q.Shut.Of, time.Duration(q.Shut.Until-elapsed).Round(time.Millisecond))
+	wait := time.Duration(q.Shut.Until - elapsed).Round(time.Millisecond)
+	if q.Breaker.OnRetryAfter {
+		return fmt.Sprintf(message.QueueOnHold, q.Name, wait)
+	}
+	return fmt.Sprintf(message.BreakerTripped, q.Name, q.Shut.Failed, q.Shut.Of, wait)
+}
+
+func (l *runStartCandidate) keyBreakerReason() string {
+	s := l.key.breakerState()
+	wait := time.Duration(s.Until - l.elapsed).Round(time.Millisecond)
+	if l.queue.KeyBreaker.OnRetryAfter {
+		return fmt.Sprintf(message.KeyOnHold, l.key.Key, l.at.queue, wait)
+	}
+	return fmt.Sprintf(message.KeyBreakerTripped, l.key.Key, l.at.queue, s.Failed, s.Of, wait)
 }

@@ -138,6 +138,7 @@ func (l *runStartCandidate) slotRemedy(h *holding) string {
 var obstacleReasons = map[overtakingObstacle]string{
 	overtakingOff:     message.OvertakingOff,
 	excludedRun:       message.RunNeverOvertakes,
+	refusedRun:        message.RefusedRunKeepsOrder,
 	tenantRateLimited: message.TenantKeepsOrder,
 	tooFewSlots:       message.TooFewSlotsToOvertake,
 	queueKeepsOrder:   message.QueueKeepsOrder,

@@ -171,3 +171,27 @@ func (d *Dispatcher) ActiveTenants() int {
 	defer d.mu.Unlock()
 	return len(d.fair.active)
 }
+
+// CountGateChecks returns how often f evaluates a run's gates.
+func CountGateChecks(f func()) (n int) {
+	first := gates[0].blocks
+	defer func() { gates[0].blocks = first }()
+	gates[0].blocks = func(l *runStartCandidate) bool {
+		n++
+		return first(l)
+	}
+	f()
+	return n
+}
+
+// MarkKey makes the dispatcher's copy of a tripped key differ from the state, until the
+// returned function reports whether it still does.
+func (d *Dispatcher) MarkKey(id store.KeyID) (unchanged func() bool) {
+	k := d.limits.keys.Get(id)
+	k.breaker.state.Of++
+	marked := k.breaker.state
+	return func() bool {
+		defer func() { k.breaker.state.Of = k.breaker.state.Failed }()
+		return k.breaker.state == marked
+	}
+}

@@ -73,7 +73,7 @@ func (w *runHeap) prefetch() prefetchPolicy {
 // queued run, see [readyQueue.headInput]. The caller must set the result's due time.
 func (b *readyQueue) inputFor(spec *store.Spec, needs *workerRequirements, key store.KeyID, crashes uint32, now clockReading) runStartCandidate {
 	l := runStartCandidate{clockReading: now, slots: b.limits.slots, queue: b.limits.queue(spec.Queue), tenant: b.fair.tenant(spec.Tenant), group: b.index.group(spec.Task, needs), class: spec.Priority}
-	l.at = runPartitionKey{spec.Queue, spec.Task, spec.Tenant, nil, spec.Within, needs, false}
+	l.at = runPartitionKey{spec.Queue, spec.Task, spec.Tenant, nil, spec.Within, needs, false, l.queue.probeClassOfNew(spec)}
 	l.cost, l.lastAttempt = spec.Cost, spec.LastChance(crashes)
 	l.prefetch, l.reservation = prefetchPolicyOf(l.queue, l.tenant, l.lastAttempt), &b.reservation
 	l.setKey(b.limits, key)
@@ -85,6 +85,7 @@ func (b *readyQueue) inputOf(r *store.Run, now clockReading) runStartCandidate {
 	l := b.inputFor(r.Spec, b.index.requirementsOfRun(r), r.KeyID(), r.Crashes, now)
 	l.clock, l.due = r.Clock, r.Due
 	l.debouncing, l.avoidSession = r.Debouncing(), sessionToAvoid(r)
+	l.at.probe = l.queue.probeClassOf(r)
 	l.at.activates, l.kind = l.queue.activates(r), b.overtaking.lineKind(l.queue, lineKindOf(r))
 	return l
 }
@@ -172,12 +173,9 @@ var gates = [...]runStartCondition{
 		name:    "key_breaker",
 		blocker: keyBlocker,
 		blocks:  (*runStartCandidate).keyTripped,
-		reason: func(l *runStartCandidate) string {
-			s := l.key.breakerState()
-			return fmt.Sprintf(message.KeyBreakerTripped, l.key.Key, l.at.queue, s.Failed, s.Of, time.Duration(s.Until-l.elapsed).Round(time.Millisecond))
-		},
-		opens:  func(l *runStartCandidate) int64 { return l.key.breakerState().Until },
-		listed: func(q *queueState) bool { return q.KeyBreaker.Min > 0 },
+		reason:  (*runStartCandidate).keyBreakerReason,
+		opens:   func(l *runStartCandidate) int64 { return l.key.breakerState().Until },
+		listed:  func(q *queueState) bool { return q.KeyBreaker.Min > 0 },
 	},
 	{
 		name:    "queue_active",

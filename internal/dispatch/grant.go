@@ -197,6 +197,10 @@ func (g *schedulingPass) grantFresh(r uncommittedRun) {
 		return
 	}
 
+	if g.input.mayBeReplaced() { // once it is queued; see [probeClass]
+		return
+	}
+
 	l := g.ready.partitions.get(g.input.tenant, g.input.at)
 	takesTurns := g.fair.contested() && g.input.queue.rateShare.active(g.elapsed) // see [rateShare]
 	takesTurns = takesTurns || g.fair.contestsResources(&g.input)
@@ -268,7 +272,7 @@ func (g *schedulingPass) grantWaiting(bound runSortKey) {
 		}
 		g.waiting = best.runSortKey // gates never reopen within a pass
 		if best.heap != nil && best.before(&bound) {
-			g.take(g.ready.overtaking.choose(&best))
+			g.take(g.chooseProbe(g.ready.overtaking.choose(&best)))
 		}
 	}
 }

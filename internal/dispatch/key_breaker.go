@@ -32,11 +32,18 @@ func (b *concurrencyKeyCircuitBreaker) idle(elapsed int64) bool {
 	return b == nil || b.state.Pause == 0 && b.countsUntil <= elapsed
 }
 
-func (k *concurrencyKeyUsage) syncBreaker(st *store.State) {
-	if state := st.KeyBreaker(k.KeyID); state != k.breakerState() {
-		k.breaker = &concurrencyKeyCircuitBreaker{state: state}
-		k.unblock()
+func (k *concurrencyKeyUsage) syncBreaker(st *store.State, elapsed int64) {
+	was, state := k.breakerState(), st.KeyBreaker(k.KeyID)
+	if state == was {
+		return
 	}
+	next := &concurrencyKeyCircuitBreaker{state: state}
+	if k.breaker != nil {
+		next.drainsUntil = k.breaker.drainsUntil
+	}
+	next.followRelease(was, state, elapsed)
+	k.breaker = next
+	k.unblock()
 }
 
 func (lim *rateAndConcurrencyLimiter) recordKeyAttempt(l *leaseState, outcome store.Outcome) {
@@ -59,13 +66,19 @@ func (lim *rateAndConcurrencyLimiter) setKeyBreaker(k *concurrencyKeyUsage, next
 
 // expireKeyBreakers resets the circuit breakers of abandoned concurrency keys. A
 // tripped breaker normally resets after a probe run succeeds. An unused key gets no
-// probe run, so its breaker is reset after keyBreakerTTL instead.
+// probe run, so its breaker is reset after keyBreakerTTL instead. Each call examines only a
+// sample of a queue's keys, which the map's order makes random.
 func (lim *rateAndConcurrencyLimiter) expireKeyBreakers(e *logEntryBuilder) {
 	var expired []store.KeyID
 	for name := range lim.queues {
+		left := maxDecisions.Get()
 		for id := range e.st.TrippedKeys(name) {
 			if state := lim.key(id).breakerState(); state.Pause > 0 && e.elapsed-state.Until > keyBreakerTTL {
 				expired = append(expired, id)
+			}
+			left--
+			if left == 0 {
+				break
 			}
 		}
 	}

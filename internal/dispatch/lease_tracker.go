@@ -609,8 +609,12 @@ func (r *leaseTracker) settle(st *store.State, c *store.Complete) {
 		if rep.Outcome == store.OutcomeInterrupted && r.moving(rep.Run) { // no other run may take its permits before it is pending again
 			continue
 		}
+		refused := r.limits.anticipateHold(&l, rep)
 		r.limits.recordAttempt(&l, rep.Outcome)
 		r.release(rep.Run, l)
+		if refused { // it says nothing about the worker or its version
+			continue
+		}
 		if r.attemptStats != nil {
 			r.countAttempt(st.LiveRun(rep.Run), rep)
 		}

@@ -20,6 +20,7 @@ type rateAndConcurrencyLimiter struct {
 	changedBreakers []*queueState                                           // breaker changes not yet proposed
 	changedKeys     []*store.Queue                                          // likewise for keys; see [store.QueueKeyShut]
 	reservations    int                                                     // calls of reserveRate
+	mayHold         bool                                                    // a queue may have a breaker with OnRetryAfter
 	elapsed         int64                                                   // monotonic, ns
 	slots           uint64                                                  // [store.State.Slots]
 
@@ -299,7 +300,7 @@ func (l *leaseState) unblock() {
 // the limiters of the lease's queue, tenant and concurrency key.
 func (l *leaseState) syncRates(st *store.State) {
 	if l.keyProbe {
-		l.key.syncBreaker(st)
+		l.key.syncBreaker(st, st.Meta().Elapsed)
 	}
 	if l.probe {
 		l.queue.Shut = st.Queue(l.queue.Name).Shut

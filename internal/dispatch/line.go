@@ -17,6 +17,8 @@ type lineKey struct {
 
 	// Such runs wait for more than a slot, so they must not hold up the others.
 	usesResources, activates bool
+
+	refused bool // see [refusedProbe]; one that overtook would stop its queue before the others start
 }
 
 // A lineKind separates the runs of one queue and priority by their origin.
@@ -49,6 +51,7 @@ func lineKindOf(r *store.Run) lineKind {
 
 func newLineKey(q *queueState, at *runPartitionKey, class store.Priority, kind lineKind) lineKey {
 	key := lineKey{queue: q, within: at.within, class: class, kind: kind, usesResources: len(at.uses()) > 0, activates: at.activates}
+	key.refused = at.probe == refusedProbe
 	if kind != enqueuedLine {
 		key.task = at.task
 	}

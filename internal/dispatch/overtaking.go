@@ -76,7 +76,7 @@ func (k *lineKey) priorityOf(e *queuedRun, elapsed int64) int64 {
 // resources and the [trialPlanner] depend on the regular order, and a run that rises more
 // slowly than by default has asked to wait.
 func (k *lineKey) excluded(group *workerGroup) bool {
-	return k.usesResources || k.queue.Name == store.Locks || group.class.needsTrial() || agingInterval(k.class, k.within) > agingStep
+	return k.usesResources || k.refused || k.queue.Name == store.Locks || group.class.needsTrial() || agingInterval(k.class, k.within) > agingStep
 }
 
 // keepsOrder reports whether the queue's settings forbid overtaking among its own runs,
@@ -326,6 +326,7 @@ const (
 	canOvertake       overtakingObstacle = iota
 	overtakingOff                        // see [Config].NoOvertaking
 	excludedRun                          // see [lineKey.excluded]
+	refusedRun                           // see [lineKey].refused
 	tenantRateLimited                    // its tenant has a rate limit
 	tooFewSlots                          // a quarter of its tenant's slots or limit is less than one
 	queueKeepsOrder                      // only the first run of its queue may overtake, and only other queues
@@ -339,6 +340,8 @@ func (o *overtakingRule) obstacle(l *runStartCandidate) overtakingObstacle {
 	switch {
 	case o.off:
 		return overtakingOff
+	case key.refused:
+		return refusedRun
 	case key.excluded(l.group):
 		return excludedRun
 	case t.Rate.N > 0:

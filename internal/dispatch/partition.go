@@ -21,6 +21,7 @@ type runPartitionKey struct {
 	requires *workerRequirements  // nil if only a handler is required
 
 	activates bool // see [queueState.activates]
+	probe     probeClass
 }
 
 func (k *runPartitionKey) uses() []store.Use {

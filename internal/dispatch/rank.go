@@ -21,6 +21,7 @@ type perQueueReadyRuns struct {
 	of     map[*tenantState]*perTenantReadyRuns
 
 	activates bool // see [queueState.activates]
+	probe     probeClass
 }
 
 // A perTenantReadyRuns holds one tenant's ready runs of one queue and priority.
@@ -154,7 +155,7 @@ func (w *runHeap) findShare() *perTenantReadyRuns {
 	t := w.partition.group.tier(w)
 	g := t.free
 	if w.partition.queue.mayBlock() {
-		g = w.partition.queue.group(t, w.partition.at.activates)
+		g = w.partition.queue.group(t, w.partition.at.activates, w.partition.at.probe)
 	} else if g == nil {
 		g = newQueueReadyRuns(t)
 		t.free = g

@@ -30,6 +30,7 @@ type readyQueue struct {
 	index  *workerIndex
 
 	partitions  partitionTable
+	byKey       partitionsByKey
 	overtaking  overtakingRule
 	reservation resourceReservation
 	critical    criticalBacklog
@@ -62,6 +63,7 @@ func (b *readyQueue) clear(workers map[uint64]*workerState) {
 func (b *readyQueue) reset(workers map[uint64]*workerState) {
 	b.looseKeys, b.candidate, b.firstByShare = keyInterner{}, runStartCandidate{}, leaseCandidate{}
 	b.overtaking = overtakingRule{ready: b, off: b.overtaking.off, indexed: make(map[*tenantState]struct{})}
+	b.byKey = make(partitionsByKey)
 	b.critical = criticalBacklog{heaps: make(map[*runHeap]bool)}
 	b.partitions, b.index.interned, b.reservation = partitionTable{}, make(map[string]*workerRequirements), resourceReservation{}
 	b.setWorkers(workers)
@@ -92,14 +94,16 @@ func (b *readyQueue) rankAll() {
 }
 
 // setQueue applies a queue's configuration. It reports whether the queue's runs
-// must be reinserted because its per-key, ordering or MaxActive settings changed.
+// must be reinserted because its per-key, ordering, probe or MaxActive settings changed.
 func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 	q := b.limits.queue(set.Name)
 	was, held, restricted := *q.Queue, q.mayBlock(), q.restricts()
 	if stopped(&was) && !stopped(set) {
 		b.fair.joinAll(q)
 	}
+	q.followRelease(was.Shut, set.Shut, b.limits.elapsed)
 	*q.Queue = *set
+	b.limits.mayHold = b.limits.mayHold || q.followsRetryAfter()
 	if restricted != q.restricts() && !q.unused() {
 		b.overtaking.discardAll()
 	}
@@ -118,7 +122,7 @@ func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 				k.next = st.NextStart(k.KeyID)
 			}
 			k.reserved = nil
-			k.syncBreaker(st)
+			k.syncBreaker(st, b.limits.elapsed)
 			k.unblock()
 		}
 	}
@@ -130,7 +134,7 @@ func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 		}
 	}
 	q.unblock()
-	return was.Keyed() != set.Keyed() || partitionPerKey(&was) != partitionPerKey(set) || !was.SameAdmission(set)
+	return was.Keyed() != set.Keyed() || partitionPerKey(&was) != partitionPerKey(set) || !was.SameAdmission(set) || !sameProbeChoice(&was, set)
 }
 
 func (b *readyQueue) partition(at runPartitionKey) *pendingRunPartition {
@@ -153,12 +157,13 @@ func (b *readyQueue) partition(at runPartitionKey) *pendingRunPartition {
 		}
 		l.group.partitions++
 		b.partitions.add(l)
+		b.byKey.add(l)
 	}
 	return l
 }
 
 func (b *readyQueue) partitionOf(r *store.Run, q *queueState, k *concurrencyKeyUsage) runPartitionKey {
-	return runPartitionKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.index.requirementsOfRun(r), q.activates(r)}
+	return runPartitionKey{r.Spec.Queue, r.Spec.Task, r.Spec.Tenant, k, r.Spec.Within, b.index.requirementsOfRun(r), q.activates(r), q.probeClassOf(r)}
 }
 
 func (b *readyQueue) push(r *store.Run, now clockReading) {
@@ -234,6 +239,7 @@ func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *concurrencyKeyUsage) {
 		w.partition.release()
 		w.partition.group.partitions--
 		b.partitions.remove(w.partition)
+		b.byKey.remove(w.partition)
 		b.overtaking.trim(w.partition.tenant)
 	}
 	return e, key

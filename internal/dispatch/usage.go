@@ -110,14 +110,14 @@ func (q *queueState) idle() bool {
 	return !q.mayBlock() && !q.Keyed() && !q.Ordered && q.Routing == "" && q.unused()
 }
 
-func (q *queueState) group(t *priorityTier, activates bool) *perQueueReadyRuns {
+func (q *queueState) group(t *priorityTier, activates bool, probe probeClass) *perQueueReadyRuns {
 	for _, g := range q.groups {
-		if g.tier == t && g.activates == activates {
+		if g.tier == t && g.activates == activates && g.probe == probe {
 			return g
 		}
 	}
 	g := newQueueReadyRuns(t)
-	g.activates = activates
+	g.activates, g.probe = activates, probe
 	q.groups = append(q.groups, g)
 	return g
 }

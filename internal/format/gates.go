@@ -494,6 +494,13 @@ const ScheduleRunOwnership Gate = 9
 // stores whether a program chose that limit. Before, a chosen 25 looked like the default.
 const LiftedAttempts Gate = 10
 
+// RetryAfterHolds lets an attempt that returns RetryAfter hold its queue or key, if their breaker
+// asks for it. Before, it delayed only its own run, and always used an attempt.
+const RetryAfterHolds Gate = 10
+
+// BreakerMaxPause stores the longest pause between a breaker's probes. Before, it was ten minutes.
+const BreakerMaxPause Gate = 10
+
 // StepNesting records whether an inline step, marker or timer was declared inside an inline step.
 // Before, the records of an unfinished inline step looked like steps that a replay had skipped.
 const StepNesting Gate = 10

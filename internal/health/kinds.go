@@ -168,6 +168,7 @@ var (
 	ManyQueues               = define("many_queues", Info, Cluster, message.ManyQueues)
 	TicksPostponed           = define("ticks_postponed", Warning, Task, message.TicksPostponed)
 	BreakerProbing           = define("breaker_tripped", Warning, Queue, message.BreakerProbing)
+	HoldOverdue              = define("breaker_tripped/hold", Warning, Queue, message.HoldOverdue)
 	BreakerTripped           = define("breaker_tripped/redacted", Warning, Queue, message.RedactedBreaker)
 	KeyBreakersTripped       = define("key_breakers_tripped", Warning, Queue, message.KeyBreakersTripped)
 	SuspendedKeysHoldPermits = define("permits_held", Warning, Queue, message.SuspendedKeysHoldPermits)

@@ -96,6 +96,7 @@ const (
 	QueueStalled              = "queue %q is stalled: it has had free capacity for %v but has not started due run %v"
 	DispatcherRebuilt         = "the dispatcher was rebuilt after an internal error (rebuilds: %d, last %v ago): %s"
 	KeyBreakersTripped        = "queue %q has tripped per-key circuit breakers: %d"
+	HoldOverdue               = "queue %q is on hold for longer than announced: %d attempts returned RetryAfter without a success in between"
 	BreakerProbing            = "circuit breaker of queue %q tripped after %d of %d attempts failed: one probe run starts every %v"
 	CanaryStopped             = "canary version %q of task %q was stopped (failed attempts: %d), last error: %s"
 	WorkerFailing             = "worker %q fails task %q, which succeeds on other workers, and gets only probe runs of it (failing tasks: %d), last error: %s"

@@ -7,6 +7,8 @@ const (
 	LintKeyHoldsPermits     = "one key suspended by the KeyBreaker of queue %q can hold all of its MaxActive permits: set KeyMaxActive below MaxActive"
 	LintBreakerTripsFirst   = "one failing key can trip the Breaker of queue %q, which stops all keys: raise its Min above that of KeyBreaker"
 	LintBreakerUnreachable  = "the %[2]s of queue %[1]q needs more attempts within its window than %[3]s allows: lower Min or raise Within"
+	LintBreakerMissesHangs  = "the %s of queue %q cannot trip while its calls hang: with a limit of %d and a timeout of %v, at most %d attempts end within its window, but Min is %d: lower Min or raise Within"
+	LintProbesSpendRuns     = "the %s of queue %q probes often, and each failed probe can lose a run of the at-most-once task %q: make the task repeatable, or keep the default breaker for it"
 	LintKeyLimitUnreachable = "the %[2]s of queue %[1]q has no effect, because %[3]s is lower"
 )
 

@@ -4,6 +4,8 @@ package message
 const (
 	QueuePaused        = "queue %q is paused"
 	BreakerTripped     = "circuit breaker of queue %q tripped after %d of %d attempts failed: next probe run in %v"
+	QueueOnHold        = "queue %q is on hold because an attempt returned RetryAfter: next probe run in %v"
+	KeyOnHold          = "key %q in queue %q is on hold because an attempt returned RetryAfter: next probe run in %v"
 	TenantPaused       = "tenant %q is paused"
 	TenantAtLimit      = "tenant %q is at its concurrency limit of %d (%d running)"
 	TenantAtQuota      = "tenant %q uses %d of its quota of %d %s, and the run needs %d"
@@ -44,6 +46,7 @@ const (
 // Reasons why a run does not overtake the work that holds the slots, and remedies.
 const (
 	OvertakingOff         = "overtaking is turned off"
+	RefusedRunKeepsOrder  = "a run that asked for a delay does not overtake in a queue with OnRetryAfter"
 	RunNeverOvertakes     = "a run that uses resources or is suspected of a crash does not overtake"
 	TenantKeepsOrder      = "nothing overtakes under a tenant's rate limit"
 	TooFewSlotsToOvertake = "nothing overtakes on fewer than four slots"

@@ -9,6 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node/failing"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -24,11 +25,15 @@ func (d *diagnosticsCollector) describeQueues() []health.Problem {
 		if replica.QueueExists(&q) {
 			queues++
 		}
-		if q.TrippedKeys > 0 {
-			tripped = append(tripped, health.KeyBreakersTripped.New(q.Name, q.Name, q.TrippedKeys).With(message.BreakerRemedy))
+		stopped, keys := failing.Breakers(&q)
+		if keys > 0 {
+			tripped = append(tripped, health.KeyBreakersTripped.New(q.Name, q.Name, keys).With(message.BreakerRemedy))
 			starved = append(starved, d.describeStarvedQueue(q)...)
 		}
-		if q.Shut.Pause > 0 {
+		switch {
+		case stopped && q.Breaker.OnRetryAfter:
+			tripped = append(tripped, health.HoldOverdue.New(q.Name, q.Name, q.Shut.Failed).With(message.BreakerRemedy))
+		case stopped:
 			tripped = append(tripped, health.BreakerProbing.New(q.Name,
 				q.Name, q.Shut.Failed, q.Shut.Of, time.Duration(q.Shut.Pause)).With(message.BreakerRemedy))
 		}

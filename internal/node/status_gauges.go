@@ -7,6 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/attention"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/node/failing"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
@@ -100,8 +101,27 @@ func (d *diagnosticsCollector) queueGauges() []telemetry.QueueGauge {
 			Queue: q.Name, Scheduled: max(q.Waiting-r.Runs, 0), Ready: r.Runs, Running: q.Leased, OldestAge: r.First.Wait,
 			UpcomingRuns: soon.Runs, UpcomingPeak: soon.Peak, UpcomingWork: soon.Total,
 		})
+		addHolds(&gauges[len(gauges)-1], &q)
 	}
 	return gauges
+}
+
+// addHolds sets the gauges of q's breakers with OnRetryAfter.
+func addHolds(g *telemetry.QueueGauge, q *store.QueueStats) {
+	overdue, overdueKeys := failing.Breakers(q)
+	if q.KeyBreaker.OnRetryAfter {
+		g.MayHold, g.HeldKeys, g.OverdueHolds = true, q.TrippedKeys, overdueKeys
+	}
+	if !q.Breaker.OnRetryAfter {
+		return
+	}
+	g.MayHold = true
+	if q.Shut.Pause > 0 {
+		g.Held = 1
+	}
+	if overdue {
+		g.OverdueHolds++
+	}
 }
 
 // nodeGauges returns metrics about the other cluster members, such as their clock

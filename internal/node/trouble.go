@@ -129,7 +129,7 @@ func (d *troubleDetector) checkStarvation(waiting *failing.Sample[*store.Run]) (
 func (d *troubleDetector) starvedBy(sc *store.Schedule, run *store.Run) string {
 	gates, _ := d.dispatch.Explain(run)
 	at := slices.IndexFunc(gates, func(g dispatch.RunStartCheckResult) bool { return !g.Open })
-	if at < 0 {
+	if at < 0 || d.dispatch.HoldExplainsWait(run) {
 		return ""
 	}
 	switch gates[at].Name {

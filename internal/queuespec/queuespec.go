@@ -28,8 +28,8 @@ var (
 		"max_waiting":    parseCount,
 		"max_active":     parseCount,
 		"key_max_active": parseCount,
-		"breaker":        breaker.parse,
-		"key_breaker":    breaker.parse,
+		"breaker":        breaker.parseTagged,
+		"key_breaker":    breaker.parseTagged,
 		"routing":        parseText,
 		"ordered":        parseBool,
 	}
@@ -46,7 +46,7 @@ var (
 	}
 
 	rate    = Table{"n": parseCount, "per": parseText, "burst": parseCount}
-	breaker = Table{"share": parseNumber, "min": parseCount, "within": parseText}
+	breaker = Table{"share": parseNumber, "min": parseCount, "within": parseText, "max_pause": parseText, "on_retry_after": parseBool}
 )
 
 // Set replaces one setting in dst, which points to the table's struct. value is decoded
@@ -114,6 +114,21 @@ func (t Table) parse(value any) (any, error) {
 		}
 	}
 	return parsed, nil
+}
+
+// parseTagged is like [Table.parse] for a struct whose JSON fields have the table's names.
+func (t Table) parseTagged(value any) (any, error) {
+	parsed, err := t.parse(value)
+	if err != nil {
+		return nil, err
+	}
+	folded, tagged := parsed.(map[string]any), make(map[string]any)
+	for name := range t {
+		if field, ok := folded[fold(name)]; ok {
+			tagged[name] = field
+		}
+	}
+	return tagged, nil
 }
 
 // lookup also accepts the name of the Go field, which workers send.

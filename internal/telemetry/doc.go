@@ -31,6 +31,9 @@
 //	escapement.queue.upcoming_runs      gauge      {run}      queue           runs due within five minutes; from the leader
 //	escapement.queue.upcoming_peak      gauge      {slot}     queue           additional slots to start them on time; from the leader
 //	escapement.queue.upcoming_work      gauge      s          queue           their estimated total duration; from the leader
+//	escapement.queue.held               gauge      {queue}    queue           1 while RetryAfter holds the queue; from the leader
+//	escapement.queue.held_keys          gauge      {key}      queue           keys that RetryAfter holds; from the leader
+//	escapement.queue.overdue_holds      gauge      {hold}     queue           holds that last longer than announced; from the leader
 //	escapement.worker.slots             updown     {slot}     state           handler concurrency of this process, used and free
 //	escapement.worker.unreported        updown     {attempt}                  finished attempts not yet committed
 //	escapement.worker.contact_age       gauge      s                          since a remote worker disconnected, or 0

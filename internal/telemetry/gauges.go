@@ -22,6 +22,11 @@ type QueueGauge struct {
 	// The runs that become due soon, their concurrency and their total duration.
 	UpcomingRuns, UpcomingPeak int
 	UpcomingWork               time.Duration
+
+	// Held is 1 while the queue is on hold, and OverdueHolds counts the overdue holds of it and
+	// its keys. The three are reported only if MayHold is set.
+	MayHold                      bool
+	Held, HeldKeys, OverdueHolds int
 }
 
 // ObserveQueues sets the callback for the queue gauges. The callback runs during metric
@@ -159,6 +164,10 @@ func (m *metricRegistry) reportGauges(_ context.Context, o metric.Observer) erro
 		overflow.UpcomingRuns += q.UpcomingRuns
 		overflow.UpcomingPeak += q.UpcomingPeak
 		overflow.UpcomingWork += q.UpcomingWork
+		overflow.MayHold = overflow.MayHold || q.MayHold
+		overflow.Held += q.Held
+		overflow.HeldKeys += q.HeldKeys
+		overflow.OverdueHolds += q.OverdueHolds
 	}
 	if overflowed {
 		m.reportQueue(o, m.queues.overflow, &overflow)
@@ -189,4 +198,9 @@ func (m *metricRegistry) reportQueue(o metric.Observer, s *queueMetricAttributes
 	o.ObserveFloat64(m.upcomingRuns, float64(q.UpcomingRuns), s.age...)
 	o.ObserveFloat64(m.upcomingPeak, float64(q.UpcomingPeak), s.age...)
 	o.ObserveFloat64(m.upcomingWork, q.UpcomingWork.Seconds(), s.age...)
+	if q.MayHold {
+		o.ObserveFloat64(m.queueHeld, float64(q.Held), s.age...)
+		o.ObserveFloat64(m.heldKeys, float64(q.HeldKeys), s.age...)
+		o.ObserveFloat64(m.overdueHolds, float64(q.OverdueHolds), s.age...)
+	}
 }

@@ -19,6 +19,7 @@ type instruments struct {
 	queueOldestAge metric.Float64ObservableGauge
 
 	upcomingRuns, upcomingPeak, upcomingWork metric.Float64ObservableGauge
+	queueHeld, heldKeys, overdueHolds        metric.Float64ObservableGauge
 
 	nodeContactAge, clockOffset, clockDrift metric.Float64ObservableGauge
 
@@ -79,6 +80,9 @@ func (i *instruments) create(b *instrumentBuilder) error {
 	i.upcomingRuns = b.gauge("queue.upcoming_runs", "{run}", "Runs that become due within five minutes.")
 	i.upcomingPeak = b.gauge("queue.upcoming_peak", "{slot}", "Additional slots with which the upcoming runs start on time.")
 	i.upcomingWork = b.gauge("queue.upcoming_work", "s", "Estimated total duration of the upcoming runs.")
+	i.queueHeld = b.gauge("queue.held", "{queue}", "1 while RetryAfter holds the queue, otherwise 0.")
+	i.heldKeys = b.gauge("queue.held_keys", "{key}", "Keys of the queue that RetryAfter holds.")
+	i.overdueHolds = b.gauge("queue.overdue_holds", "{hold}", "Holds of the queue and its keys that last longer than announced.")
 	i.nodeContactAge = b.gauge("node.contact_age", "s", "Time since another node's last heartbeat.")
 	i.clockOffset = b.gauge("node.clock_offset", "s", "Another node's wall clock minus the leader's.")
 	i.clockDrift = b.gauge("node.clock_drift", "s/s", "Rate of change of a node's clock offset.")

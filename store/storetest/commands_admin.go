@@ -327,6 +327,10 @@ func (g *Generator) putQueue(s *store.State) store.Command {
 	if g.oneIn(3) {
 		q.Breaker = store.Breaker{Share: 0.5, Min: uint32(1 + g.rng.IntN(5)), Within: int64(time.Minute)}
 	}
+	if s.AtLevel(store.Level10) && g.oneIn(3) {
+		holding, eager := store.Breaker{Min: 1, OnRetryAfter: true}, store.Breaker{Share: 0.5, Min: 2, Within: int64(time.Minute), MaxPause: int64(time.Second)}
+		q.Breaker, q.KeyBreaker = pickOf(g.rng, holding, eager, q.Breaker), pickOf(g.rng, holding, eager, q.KeyBreaker)
+	}
 	if g.oneIn(3) {
 		q.Shut = store.Shut{Until: g.rng.Int64N(int64(time.Hour)), Pause: int64(10 * time.Second), Failed: 3, Of: 4}
 	}

@@ -70,10 +70,10 @@ func (w *fixture) rejection(opts ...scheduler.Option) error {
 
 func TestLongDeclarations_MatchThoseOfNode(t *testing.T) {
 	withNode(t, func(t *testing.T, w *fixture) {
-		rate, breaker := scheduler.Rate{N: 5, Per: time.Second, Burst: 2}, scheduler.Breaker{Share: 0.5, Min: 3, Within: time.Hour}
+		rate, breaker := scheduler.Rate{N: 5, Per: time.Second, Burst: 2}, scheduler.Breaker{Share: 0.5, Min: 3, Within: time.Hour, MaxPause: time.Minute}
 		queue := scheduler.Queue{
 			Limit: 2, KeyLimit: 1, Rate: rate, KeyRate: rate, MaxWaiting: 9, Breaker: breaker, Routing: scheduler.ByKey,
-			Ordered: true, MaxActive: 4, KeyMaxActive: 1, KeyBreaker: breaker, StrictRate: true,
+			Ordered: true, MaxActive: 4, KeyMaxActive: 1, KeyBreaker: scheduler.Breaker{OnRetryAfter: true}, StrictRate: true,
 		}
 		for field, value := range reflect.ValueOf(queue).Fields() {
 			if value.IsZero() {

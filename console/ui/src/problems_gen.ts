@@ -117,6 +117,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'many_queues': 'ManyQueues',
   'ticks_postponed': 'TicksPostponed',
   'breaker_tripped': 'BreakerProbing',
+  'breaker_tripped/hold': 'HoldOverdue',
   'breaker_tripped/redacted': 'RedactedBreaker',
   'key_breakers_tripped': 'KeyBreakersTripped',
   'permits_held': 'SuspendedKeysHoldPermits',

@@ -743,6 +743,7 @@ export type Queue = {
   drain?: Drain;
   ended?: Array<number>;
   gates?: Record<string, number>;
+  held_until?: string;
   key_breaker?: Record<string, unknown>;
   key_limit?: number;
   key_max_active?: number;
@@ -1397,6 +1398,7 @@ export type TriggerQuestion = {
 export type TrippedKey = {
   attempts: number;
   failed: number;
+  held_until?: string;
   key: string;
   tenant?: string;
 };

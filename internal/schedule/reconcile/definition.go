@@ -155,6 +155,8 @@ type Config struct {
 
 	// Task returns the defaults of a task with a local handler, or nil.
 	Task func(name string) *TaskDefaults
+	// TaskNames lists the tasks with a handler in the options.
+	TaskNames []string
 	// HasTask reports whether the options register a task. NoTasks is set if they
 	// register none.
 	HasTask func(task string) bool

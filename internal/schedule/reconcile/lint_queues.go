@@ -28,6 +28,7 @@ func (r *Reconciler) lintQueues(proposed *Config, started bool) (found []forecas
 		}
 	}
 
+	tasks := r.specsByQueue(proposed, started)
 	for _, name := range slices.Sorted(maps.Keys(queues)) {
 		q := queues[name]
 		if r.undeclaredQueue(proposed, &q) {
@@ -38,6 +39,7 @@ func (r *Reconciler) lintQueues(proposed *Config, started bool) (found []forecas
 			found = append(found, clusterFinding(cron.Warning, forecast.RuleForgotten, text))
 		}
 		found = append(found, lintLimits(&q)...)
+		found = append(found, lintBreakers(&q, tasks[name])...)
 	}
 	return found
 }
@@ -52,7 +54,8 @@ func lintLimits(q *store.Queue) (found []forecast.LintFinding) {
 
 	perKey := q.KeyBreaker.Min > 0
 	report(perKey && q.MaxActive > 0 && !q.Ordered && (q.KeyMaxActive == 0 || q.KeyMaxActive >= q.MaxActive), cron.Warning, message.LintKeyHoldsPermits)
-	report(perKey && q.Breaker.Min > 0 && q.Breaker.Min <= q.KeyBreaker.Min, cron.Warning, message.LintBreakerTripsFirst)
+	bothCount := perKey && !q.KeyBreaker.OnRetryAfter && q.Breaker.Min > 0 && !q.Breaker.OnRetryAfter
+	report(bothCount && q.Breaker.Min <= q.KeyBreaker.Min, cron.Warning, message.LintBreakerTripsFirst)
 
 	report(starves(q.Rate, q.Breaker), cron.Warning, message.LintBreakerUnreachable, "Breaker", "Rate")
 	report(starves(q.Rate, q.KeyBreaker), cron.Warning, message.LintBreakerUnreachable, "KeyBreaker", "Rate")
@@ -65,7 +68,7 @@ func lintLimits(q *store.Queue) (found []forecast.LintFinding) {
 
 // starves reports whether rate allows too few starts in a window of b for b to trip.
 func starves(rate store.Rate, b store.Breaker) bool {
-	return b.Min > 0 && rate.RoomUntil(0, 0, b.Within) < int(b.Min)
+	return b.Min > 0 && !b.OnRetryAfter && rate.RoomUntil(0, 0, b.Within) < int(b.Min)
 }
 
 // clusterFinding returns a finding that belongs to no schedule.

@@ -164,9 +164,10 @@ func TestClient_SendsEveryScheduleOption(t *testing.T) {
 
 func TestClient_SendsEveryQueueSetting(t *testing.T) {
 	conformIn(t, []string{syncPython}, func(f *fixture) {
-		rate, breaker := object{"n": 10, "per": "30s", "burst": 2}, object{"share": 0.5, "min": 7, "within": "20s"}
+		rate, breaker := object{"n": 10, "per": "30s", "burst": 2}, object{"share": 0.5, "min": 7, "within": "20s", "max_pause": "30s"}
 		s := newSettings()
 		s.Queues["ordered"] = object{"ordered": true, "strict_rate": true, "rate": object{"n": 10, "per": "30s"}}
+		s.Queues["holding"] = object{"key_breaker": object{"share": 0, "min": 0, "within": "0s", "on_retry_after": true}}
 		s.Queues["limited"] = object{
 			"limit": 9, "key_limit": 2, "max_waiting": 100, "max_active": 20, "key_max_active": 3,
 			"rate": rate, "key_rate": rate, "breaker": breaker, "key_breaker": breaker, "routing": "by_key",

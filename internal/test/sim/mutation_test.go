@@ -125,7 +125,7 @@ var mutants = []struct {
 		{"store/apply_quota.go", `q.waiting+added <= int(limit)`, `q.waiting+added <= int(limit)+1`},
 	}},
 	{"tripped breaker admits every run", singleNode, []patch{
-		{"store/table_queue.go", `queue.Shut = queue.Shut.After(t.meta.Elapsed)`, `_ = queue`},
+		{"store/table_queue.go", `queue.Shut = queue.Shut.afterProbe(r, t.meta.Elapsed)`, `_ = queue`},
 		{"internal/dispatch/limiter.go", `l.queue.Shut = l.queue.Shut.After(lim.elapsed)`, `_ = lim`},
 	}},
 	{"tenant weight is not inherited", tenantOverload, []patch{

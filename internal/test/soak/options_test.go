@@ -118,12 +118,12 @@ func drawRate(rnd *rand.Rand) scheduler.Rate {
 }
 
 func drawQueue(rnd *rand.Rand) scheduler.Queue {
-	breaker := scheduler.Breaker{Min: 8, Within: 10 * time.Second}
+	breakers := []scheduler.Breaker{{Min: 8, Within: 10 * time.Second}, {Min: 8, Within: 10 * time.Second, MaxPause: 2 * time.Second}, {OnRetryAfter: true}}
 	q := scheduler.Queue{
 		Limit: sometimes(rnd, 2, 1, 2, 5), KeyLimit: sometimes(rnd, 2, 1, 2),
 		MaxActive: sometimes(rnd, 4, 2, 6), KeyMaxActive: sometimes(rnd, 4, 1, 2),
 		Rate: drawRate(rnd), KeyRate: drawRate(rnd), StrictRate: sometimes(rnd, 3, true),
-		Breaker: sometimes(rnd, 4, breaker), KeyBreaker: sometimes(rnd, 4, breaker),
+		Breaker: sometimes(rnd, 4, breakers...), KeyBreaker: sometimes(rnd, 4, breakers...),
 		MaxWaiting: sometimes(rnd, 4, 10, 100), Ordered: sometimes(rnd, 3, true),
 		Routing: pick(rnd, scheduler.LeastLoaded, scheduler.RoundRobin, scheduler.Weighted, scheduler.ByKey),
 	}

@@ -17,11 +17,17 @@ class Rate(TypedDict, total=False):
 
 
 class Breaker(TypedDict, total=False):
-    """Trips when a share of at least min attempts has failed within a period."""
+    """Trips when a share of at least min attempts has failed within a period.
+
+    max_pause limits the time between its probes. on_retry_after excludes the other fields: a
+    handler that raises RetryAfter then holds its queue or key for that long.
+    """
 
     share: float
     min: int
     within: Duration
+    max_pause: Duration
+    on_retry_after: bool
 
 
 class QueueOptions(TypedDict, total=False):

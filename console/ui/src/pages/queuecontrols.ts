@@ -1,7 +1,7 @@
 import { type Signal, useSignal } from '@preact/signals';
 import { type Kids, h } from '../h';
 import { input } from '../parts';
-import { inGo } from '../time';
+import { goDuration, inGo } from '../time';
 import type { Queue, Rate } from '../types';
 import { t } from '../words';
 
@@ -23,9 +23,10 @@ function limitField(label: string, value: Signal<string>): Kids {
   return h('label.block', label, h('span.field', input(value, attributes)));
 }
 
-function checkbox(label: string, value: Signal<boolean>): Kids {
+function checkbox(label: string, value: Signal<boolean>, excluded?: Signal<boolean>): Kids {
   const toggle = (): void => {
     value.value = !value.value;
+    if (excluded && value.value) excluded.value = false;
   };
   return h('label.row', h('input', { type: 'checkbox', checked: value.value, onchange: toggle }), label);
 }
@@ -37,48 +38,87 @@ export function goRate(r: Rate): string {
 }
 
 function goBreaker(settings: Queue['breaker']): string {
+  if (settings?.on_retry_after) return 'scheduler.Breaker{OnRetryAfter: true}';
   const b = { ...defaultBreaker, ...settings };
-  return `scheduler.Breaker{Share: ${String(b.share)}, Min: ${String(b.min)}, Within: ${inGo(b.within)}}`;
+  const maxPause = maxPauseOf(settings) && `, MaxPause: ${inGo(maxPauseOf(settings))}`;
+  return `scheduler.Breaker{Share: ${String(b.share)}, Min: ${String(b.min)}, Within: ${inGo(b.within)}${maxPause}}`;
 }
 
-/** Returns the form fields for a queue's strict rate, ordering, active run limits and key breaker. */
+const maxPauseOf = (settings: Queue['breaker']): string => (typeof settings?.max_pause === 'string' ? settings.max_pause : '');
+
+interface BreakerControls {
+  fields: Kids;
+  valid: boolean;
+  changed: boolean;
+  /** Undefined for no breaker. */
+  settings: Queue['breaker'];
+}
+
+/** Returns the form fields for one breaker. Its two modes exclude each other. */
+function useBreaker(stored: Queue['breaker'], onErrors: string, onRetryAfter: string): BreakerControls {
+  const held = !!stored?.on_retry_after;
+  const counted = stored !== undefined && !held;
+  const counts = useSignal(counted);
+  const holds = useSignal(held);
+  const maxPause = useSignal(maxPauseOf(stored));
+
+  const pause = maxPause.value.trim();
+  const valid = !counts.value || !pause || (goDuration(pause) >= 1000 && goDuration(pause) <= 864e5);
+  let settings: Queue['breaker'];
+  if (holds.value) settings = { on_retry_after: true };
+  else if (counts.value) settings = { ...defaultBreaker, ...(counted && stored), ...((pause || maxPauseOf(stored)) && { max_pause: pause }) };
+  return {
+    fields: [
+      checkbox(onErrors, counts, holds),
+      counts.value && h('label.block', t('Longest pause between probes'), h('span.field', input(maxPause, { placeholder: '10m', 'aria-invalid': String(!valid) }))),
+      checkbox(onRetryAfter, holds, counts),
+    ],
+    valid,
+    changed: counts.value !== counted || holds.value !== held || (counts.value && pause !== maxPauseOf(stored)),
+    settings,
+  };
+}
+
+/** Returns the form fields for a queue's strict rate, ordering, active run limits and breakers. */
 export function useQueueControls(q: Queue): QueueControls {
   const maxActive = useSignal(String(q.max_active ?? ''));
   const keyMaxActive = useSignal(String(q.key_max_active ?? ''));
   const strictRate = useSignal(q.strict_rate ?? false);
   const ordered = useSignal(q.ordered ?? false);
-  const keyBreaker = useSignal(q.key_breaker !== undefined);
+  const breaker = useBreaker(q.breaker, t('Suspend the queue when most of its attempts fail'), t('Hold the queue when a run returns RetryAfter'));
+  const keyBreaker = useBreaker(q.key_breaker, t('Suspend a key when most of its attempts fail'), t('Hold a key when its run returns RetryAfter'));
 
   const perQueue = Number(maxActive.value);
   const perKey = Number(keyMaxActive.value);
-  const breaker = { ...defaultBreaker, ...q.key_breaker };
   return {
     fields: [
       checkbox(t('Count interrupted attempts against rate limits'), strictRate),
       limitField(t('Active run limit'), maxActive),
       limitField(t('Active run limit per key'), keyMaxActive),
       checkbox(t('Execute each key’s runs in order'), ordered),
-      checkbox(t('Suspend a key when most of its attempts fail'), keyBreaker),
+      breaker.fields,
+      keyBreaker.fields,
     ],
-    valid: isLimit(maxActive.value) && isLimit(keyMaxActive.value),
+    valid: isLimit(maxActive.value) && isLimit(keyMaxActive.value) && breaker.valid && keyBreaker.valid,
     patch: {
       ...(strictRate.value !== (q.strict_rate ?? false) && { strict_rate: strictRate.value }),
       ...(perQueue !== (q.max_active ?? 0) && { max_active: perQueue }),
       ...(perKey !== (q.key_max_active ?? 0) && { key_max_active: perKey }),
       ...(ordered.value !== (q.ordered ?? false) && { ordered: ordered.value }),
-      ...(keyBreaker.value !== (q.key_breaker !== undefined) && { key_breaker: keyBreaker.value ? breaker : {} }),
+      ...(breaker.changed && { breaker: breaker.settings ?? {} }),
+      ...(keyBreaker.changed && { key_breaker: keyBreaker.settings ?? {} }),
     },
     go: [
       strictRate.value ? ', StrictRate: true' : '',
       q.key_limit ? `, KeyLimit: ${String(q.key_limit)}` : '',
       q.key_rate ? `, KeyRate: ${goRate(q.key_rate)}` : '',
       q.max_waiting ? `, MaxWaiting: ${String(q.max_waiting)}` : '',
-      q.breaker ? `, Breaker: ${goBreaker(q.breaker)}` : '',
+      breaker.settings ? `, Breaker: ${goBreaker(breaker.settings)}` : '',
       q.routing ? `, Routing: ${JSON.stringify(q.routing)}` : '',
       perQueue > 0 ? `, MaxActive: ${String(perQueue)}` : '',
       perKey > 0 ? `, KeyMaxActive: ${String(perKey)}` : '',
       ordered.value ? ', Ordered: true' : '',
-      keyBreaker.value ? `, KeyBreaker: ${goBreaker(breaker)}` : '',
+      keyBreaker.settings ? `, KeyBreaker: ${goBreaker(keyBreaker.settings)}` : '',
     ].join(''),
   };
 }

@@ -1,8 +1,8 @@
 import { type Kids, h } from '../h';
 import { button } from '../parts';
-import { goDuration, span } from '../time';
+import { goDuration, now, span } from '../time';
 import type { Queue, Rate } from '../types';
-import { num, t } from '../words';
+import { num, t, tn } from '../words';
 
 /** Describes the limits of a queue or tenant, other than its concurrency limit. */
 export function bounds(q: Partial<Queue>): string {
@@ -15,11 +15,26 @@ export function bounds(q: Partial<Queue>): string {
     q.ordered && t('ordered by key'),
     q.max_active && t('{n} of {m} active', { n: num(q.active ?? 0), m: num(q.max_active) }),
     q.key_max_active && t('max {n} active per key', { n: num(q.key_max_active) }),
-    q.key_breaker && t('circuit breaker per key'),
+    !!q.breaker?.on_retry_after && t('follows RetryAfter'),
+    q.key_breaker && (q.key_breaker.on_retry_after ? t('follows RetryAfter per key') : t('circuit breaker per key')),
     q.max_waiting && t('max {n} waiting', { n: num(q.max_waiting) }),
   ]
     .filter(Boolean)
     .join(' · ');
+}
+
+function holdChip(until: string): Kids {
+  const left = Date.parse(until) - now.value;
+  return h('span.chip', { 'data-tip': t('A run returned RetryAfter. After that delay, runs start one at a time until one succeeds') }, left > 0 ? t('On hold for {d}', { d: span(left) }) : t('On hold, probing'));
+}
+
+/** Renders the state of a queue's breakers. */
+export function breakerChips(q: Queue): Kids {
+  const keys = q.tripped_keys ?? 0;
+  return [
+    q.held_until ? holdChip(q.held_until) : q.closed && h('span.chip', { 'data-tip': t('Too many attempts failed, so the circuit breaker is holding back new runs') }, t('Breaker tripped')),
+    keys > 0 && h('span.chip', q.key_breaker?.on_retry_after ? tn('{n} key on hold', '{n} keys on hold', keys) : tn('{n} key tripped', '{n} keys tripped', keys)),
+  ];
 }
 
 /** Renders a button that pauses or resumes. On a phone it shows only its icon. */

@@ -16,12 +16,12 @@ import { goDuration, span } from '../time';
 import type { Queue } from '../types';
 import { type Key, num, t, tn, tx } from '../words';
 import { goRate, useQueueControls } from './queuecontrols';
-import { bounds, pauser } from './queueparts';
+import { bounds, breakerChips, pauser } from './queueparts';
 import { Tenants } from './tenants';
 
 const ready = (q: Queue) => q.ready ?? 0;
 const waits = (q: Queue) => ready(q) + (q.retrying ?? 0) + (q.later ?? 0);
-const stands = (q: Queue) => !!(q.paused || q.closed);
+const stands = (q: Queue) => !!(q.paused || (q.closed && !q.held_until));
 const full = (q: Queue) => !!q.limit && q.leased >= q.limit;
 
 const many = 20; // queues that are shown at once
@@ -93,6 +93,8 @@ function headline(list: Queue[]): Kids {
   const held = list.filter(q => full(q) && ready(q) > 0).sort((a, b) => ready(b) - ready(a))[0];
   if (held) return tx('{queue} is at its concurrency limit of {m}, with {n} waiting.', { queue: queueName(held), n: num(ready(held)), m: held.limit });
   if (paused[0]) return tx('{queue} is paused. Its runs will not start until it is resumed.', { queue: queueName(paused[0]) });
+  const onHold = list.find(q => q.held_until && ready(q) > 0);
+  if (onHold) return tx('{queue} is on hold because a run returned RetryAfter, with {n} waiting.', { queue: queueName(onHold), n: num(ready(onHold)) });
   const waiting = list.reduce((n, q) => n + ready(q), 0);
   return waiting ? tn('{n} run is waiting to start.', '{n} runs are waiting to start.', waiting) : t('No backlog.');
 }
@@ -109,7 +111,7 @@ function row(q: Queue, most: number, ended: boolean, reload: () => Promise<void>
   return h(
     'tr',
     { key: q.name },
-    h('td', h('a.go.row', { href: to('runs', { queue: q.name }) }, h('b.id.clip', q.name), q.paused && h('span.chip', t('Paused')), q.closed && h('span.chip', { 'data-tip': t('Too many attempts failed, so the circuit breaker is holding back new runs') }, t('Breaker tripped')), !!q.tripped_keys && h('span.chip', tn('{n} key tripped', '{n} keys tripped', q.tripped_keys))), h('div.faint.small', bounds(q))),
+    h('td', h('a.go.row', { href: to('runs', { queue: q.name }) }, h('b.id.clip', q.name), q.paused && h('span.chip', t('Paused')), breakerChips(q)), h('div.faint.small', bounds(q))),
     h(
       'td',
       h(
@@ -148,7 +150,7 @@ function row(q: Queue, most: number, ended: boolean, reload: () => Promise<void>
     ),
     h('td.num.end.nowrap', { class: longest > 6e4 ? 'c-amber' : '' }, longest ? span(longest) : h('span.faint', '–')),
     ended && h('td.hide-s', q.ended && h('div.row', spark(q.ended.slice(-30), { H: 22 }), h('span.num', num(q.ended.reduce((a, b) => a + b, 0))))),
-    h('td.end', can('change_queue') && pauser(stands(q), paused => pauseQueue(q.name, paused).then(reload)), can('change_queue') && !!(q.tripped_keys || q.gates?.crash_hold || q.gates?.isolation) && !stands(q) && h('span.row.over.acts', button(t(q.tripped_keys ? 'Reset breakers' : 'Release held tasks'), () => pauseQueue(q.name, false).then(reload), { kind: 'tiny release' }))),
+    h('td.end', can('change_queue') && pauser(stands(q), paused => pauseQueue(q.name, paused).then(reload)), can('change_queue') && !!(q.tripped_keys || q.held_until || q.gates?.crash_hold || q.gates?.isolation) && !stands(q) && h('span.row.over.acts', button(t(q.tripped_keys || q.held_until ? 'Reset breakers' : 'Release held tasks'), () => pauseQueue(q.name, false).then(reload), { kind: 'tiny release' }))),
   );
 }
 

@@ -210,6 +210,45 @@ func (w *world) checkPauses() {
 func (w *world) checkBreakers() {
 	w.checkBreaker("Queue.Breaker", queueScope, func(q scheduler.Queue) scheduler.Breaker { return q.Breaker })
 	w.checkBreaker("Queue.KeyBreaker", keyScope, func(q scheduler.Queue) scheduler.Breaker { return q.KeyBreaker })
+	w.checkHolds()
+}
+
+// checkHolds checks that a run's first refusal stops its queue or key for the delay.
+func (w *world) checkHolds() {
+	if w.drawn["pause"] || w.drawn["broadcast"] || w.drawn["set queue"] { // these end holds
+		return
+	}
+	for _, l := range w.lives() {
+		i := slices.IndexFunc(l.executions, func(x *execution) bool { return x.outcome == asksToRetry })
+		if i < 0 {
+			continue
+		}
+		x, scopeOf := l.executions[i], keyScope
+		in, ok := scopeOf(x)
+		if !ok || !w.settings[0].queues[in.queue].KeyBreaker.OnRetryAfter {
+			scopeOf = queueScope
+			in, ok = scopeOf(x)
+			ok = ok && w.settings[0].queues[in.queue].Breaker.OnRetryAfter
+		}
+		if !ok || !w.reported(x) || x.delegated() || x.run.last.Canceled || x.run.last.TimedOut || w.disturbed(span{0, x.to + askedDelay}) {
+			continue
+		}
+		for _, o := range w.executions {
+			if same, _ := scopeOf(o); same == in && !o.delegated() && o.batch == nil && o.from > x.to+grace && o.from < x.to+askedDelay-slack {
+				w.violateLocked("breakers", "%v should have started a hold, but %v started", x, o)
+			}
+		}
+	}
+}
+
+// mayHold reports whether a queue ever had a breaker under which refusals use no attempt.
+func (w *world) mayHold(queue string) bool {
+	for _, s := range w.settings {
+		if q := s.queues[queue]; q.Breaker.OnRetryAfter || q.KeyBreaker.OnRetryAfter {
+			return true
+		}
+	}
+	return false
 }
 
 func (w *world) checkBreaker(what string, scopeOf func(*execution) (scope, bool), breakerOf func(scheduler.Queue) scheduler.Breaker) {
@@ -295,7 +334,9 @@ func (w *world) checkQueue(name string, want scheduler.Queue) {
 		want.Routing = ""
 	}
 	for _, pair := range [][2]*scheduler.Breaker{{&got.Breaker, &want.Breaker}, {&got.KeyBreaker, &want.KeyBreaker}} {
-		*pair[0], *pair[1] = scheduler.Breaker{Min: pair[0].Min}, scheduler.Breaker{Min: pair[1].Min} // the others have defaults
+		for _, b := range pair {
+			b.Share, b.Within = 0, 0 // they have defaults
+		}
 	}
 	if got != want {
 		w.violate("settings", "queue %s is %s, want %s", name, nonZero(got), nonZero(want))

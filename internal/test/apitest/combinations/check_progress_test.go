@@ -188,9 +188,9 @@ func (w *world) justified(g scheduler.Gate, v scheduler.Run, live []*run) bool {
 	case "tenant_rate":
 		return timed && t.Rate.N > 0
 	case "breaker":
-		return timed && q.Breaker.Min > 0
+		return timed && q.Breaker != scheduler.Breaker{}
 	case "key_breaker":
-		return timed && q.KeyBreaker.Min > 0
+		return timed && q.KeyBreaker != scheduler.Breaker{}
 	case "due":
 		return timed
 	case "handler", "labels", "resources": // the last host has everything, but a shard is tied to its own

@@ -118,7 +118,9 @@ func (w *world) checkAttempts() {
 			case snoozes:
 				delay = askedDelay
 			case asksToRetry:
-				failures++
+				if !w.mayHold(x.view.Queue) {
+					failures++
+				}
 				delay = askedDelay
 			case fails, panics, stopped:
 				failures++

@@ -92,7 +92,12 @@ var settingValues = map[any][]any{
 		scheduler.Rate{N: 4, Per: 2 * time.Second, Burst: 3},
 		scheduler.Rate{N: 5, Per: time.Second},
 	},
-	reflect.TypeFor[scheduler.Breaker](): {scheduler.Breaker{Share: 0.5, Min: 2, Within: 30 * time.Second}, scheduler.Breaker{Min: 3}},
+	reflect.TypeFor[scheduler.Breaker](): {
+		scheduler.Breaker{Share: 0.5, Min: 2, Within: 30 * time.Second},
+		scheduler.Breaker{Min: 3},
+		scheduler.Breaker{OnRetryAfter: true},
+		scheduler.Breaker{Min: 3, MaxPause: 15 * time.Second},
+	},
 	reflect.TypeFor[scheduler.Routing](): {scheduler.LeastLoaded, scheduler.RoundRobin, scheduler.Weighted, scheduler.ByKey},
 
 	// Every run must fit, because a step that does not would wait forever.

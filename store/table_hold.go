@@ -1,0 +1,135 @@
+package store
+
+import (
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/format"
+)
+
+// A hold is the tripped state of a [Breaker] with OnRetryAfter. A refusal is an attempt that
+// returned RetryAfter with a positive delay.
+//
+//	open ── refusal ──▶ held ── the delay ends ──▶ probing ── success ──▶ open
+//	                     ▲                            │
+//	                     └───────── refusal ──────────┘
+//
+// Unlike an ordinary breaker, it needs no counts. So [State.Apply] derives it from the
+// reports, and a failover cannot separate a refusal from its hold.
+
+// These limits are part of format level 10. The durations are in ns.
+const (
+	// longestHold keeps a wrong delay from stopping a queue indefinitely.
+	longestHold = int64(time.Hour)
+
+	// longestProbePause is how long a probe may run before another starts.
+	longestProbePause = int64(10 * time.Second)
+
+	// A hold is overdue if it is renewed after holdPatience, and would then end more than
+	// holdSlack later than was announced by that time. Announcements count up to
+	// longestAnnouncement, which covers a daily quota.
+	holdPatience        = int64(10 * time.Minute)
+	holdSlack           = int64(time.Minute)
+	longestAnnouncement = int64(25 * time.Hour)
+
+	// maxHoldsPerRun is how many holds one run may start. Others succeeded between those, so
+	// further refusals probably concern only that run.
+	maxHoldsPerRun = 3
+)
+
+// A holdEffect is the relation of an attempt to the holds of its queue and key.
+type holdEffect uint8
+
+const (
+	noHold     holdEffect = iota
+	startsHold            // a refusal that trips a breaker
+	duringHold            // a refusal while one is tripped
+)
+
+// followReport updates the holds of r's queue and key with the outcome of r's current attempt.
+func (t *queueTable) followReport(r *Run, rep *Report) holdEffect {
+	q := t.queuesFor(r.Spec)[0]
+	byKey := q.KeyBreaker.OnRetryAfter && r.Key != ""
+	if !byKey && !q.Breaker.OnRetryAfter || !format.RetryAfterHolds.Open(t) {
+		return noHold
+	}
+
+	var ofQueue, ofKey Shut
+	if q.Breaker.OnRetryAfter {
+		ofQueue = q.Shut
+	}
+	if byKey {
+		ofKey = q.keyBreaker(r)
+	}
+	effect := noHold
+	switch {
+	case rep.Outcome != OutcomeRetryAfter || rep.Delay <= 0:
+	case ofQueue.Pause > 0 || ofKey.Pause > 0:
+		effect = duringHold
+	case r.holds() < maxHoldsPerRun:
+		effect = startsHold
+	}
+
+	if next := t.nextHold(ofKey, r, rep, byKey && effect != noHold); next != ofKey {
+		t.setKeyBreaker(q, r.KeyID(), next)
+	}
+	if next := t.nextHold(ofQueue, r, rep, !byKey && effect != noHold); next != ofQueue {
+		q.Shut = next
+		t.dirty.Queues[q.Name] = new(q.Queue)
+	}
+	return effect
+}
+
+// nextHold returns the state of a hold after r's attempt, which refused says is to start or renew it.
+func (t *queueTable) nextHold(s Shut, r *Run, rep *Report, refused bool) Shut {
+	switch {
+	case refused:
+		return s.afterRefusal(rep.Delay, t.meta.Elapsed, t.meta.Fence)
+	case s.Pause == 0 || r.Fence <= s.Fence: // it started before the last refusal
+	case rep.Outcome == OutcomeSucceeded:
+		return Shut{}
+	case rep.Outcome.handlerReturned(), rep.Outcome.ReturnsStart() && rep.Outcome != OutcomeCrashed: // no worker reports a crash
+		s.Until = min(s.Until, t.meta.Elapsed) // inconclusive, so the next probe may start
+	}
+	return s
+}
+
+// afterRefusal starts or extends a hold. fence is that of the latest lease.
+func (s Shut) afterRefusal(delay, now int64, fence uint64) Shut {
+	if s.Pause == 0 {
+		s = Shut{Since: now, Spent: now}
+	}
+	s.Asked = max(s.Asked, now+min(delay, longestHold))
+	s.Until, s.Pause, s.Fence = s.Asked, min(delay, longestProbePause), fence
+	s.Failed = min(s.Failed+1, Unlimited)
+	s.Of = s.Failed
+
+	end := now + min(delay, longestAnnouncement)
+	if now-s.Since < holdPatience {
+		s.Announced = max(s.Announced, end)
+	}
+	s.Overdue = s.Overdue || end > s.Announced+holdSlack
+	return s
+}
+
+// afterProbe returns the state of a tripped breaker once r has started as its probe.
+func (s Shut) afterProbe(r *Run, now int64) Shut {
+	if s.Spent != 0 && r.Spec.AtMostOnce {
+		s.Spent = now
+	}
+	return s.After(now)
+}
+
+// holds returns how many of r's failures were refusals that started a hold.
+func (r *Run) holds() uint32 {
+	if r.More == nil {
+		return 0
+	}
+	return r.More.Holds
+}
+
+// waivesAttempt reports whether a refusal of r leaves its attempts unchanged. It does not if r
+// ends anyway. Nor does it in a workflow's last attempt, whose handler has prepared to fail.
+func (e holdEffect) waivesAttempt(r *Run) bool {
+	lastOfWorkflow := r.hasSteps() && r.Failures+1 >= r.Spec.Retry.Attempts
+	return e == duringHold && !r.Spec.AtMostOnce && !lastOfWorkflow
+}
