@@ -213,6 +213,26 @@ func TestDeleteSchedule_ByApplicationCancelsOnlyCatchUpRuns(t *testing.T) {
 	}
 }
 
+func TestLongQueues_EvictsQueuesThatWereBusyAtAFlush(t *testing.T) {
+	m := newMachine(t)
+	const runs = 1000
+	for n := range uint64(runs) {
+		spec := mail
+		spec.Queue, spec.Tenant = fmt.Sprintf("user-%d", n), fmt.Sprint(n)
+		m.mustApply(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{spec.Encode()}, Runs: []store.NewRun{{ID: id(n)}}}})
+	}
+	m.s.Flushed(m.s.TakeFlush())
+	queues, tenants := len(m.s.Queues()), len(m.s.Tenants())
+
+	for n := range uint64(runs - 1) {
+		m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(n)}})
+	}
+	m.s.Flushed(m.s.TakeFlush())
+	if q, ts := queues-len(m.s.Queues()), tenants-len(m.s.Tenants()); q != runs-1 || ts != runs-1 {
+		t.Errorf("evicted %d queues and %d tenants, want %d of each", q, ts, runs-1)
+	}
+}
+
 func TestQueues_EvictsIdleUnconfiguredQueues(t *testing.T) {
 	m := newMachine(t)
 	m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "kept", Limit: 1}})

@@ -159,7 +159,7 @@ func (d *TaskDefaults) changesUnrecordedLabel(own, from, to *Spec) bool {
 // leavesPause reports whether new options would take a run out of a paused queue or tenant.
 func (h *scheduleCommandHandler) leavesPause(from, to *Spec) bool {
 	paused := func(name string) bool {
-		q := h.queues.byName[name].state
+		q := h.queues.entry(name).state
 		return q != nil && q.Paused
 	}
 	return from.Queue != to.Queue && paused(from.Queue) || from.Tenant != to.Tenant && paused(TenantQueue(from.Tenant))

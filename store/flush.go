@@ -221,7 +221,7 @@ type Unique struct {
 // TakeFlush returns the changes since the last call, for the caller to write to disk,
 // or nil if there are none. The state keeps them in memory for queries until the
 // caller calls [State.Flushed]. A failed write must be retried before taking another
-// Flush. Cost: O(sessions + queues).
+// Flush. Cost: O(sessions + changes).
 func (s *State) TakeFlush() *Flush {
 	if s.flushing != nil {
 		panic("store: TakeFlush called with a flush in progress")

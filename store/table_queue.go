@@ -15,10 +15,10 @@ import (
 // change to a live run passes through [queueTable.count].
 type queueTable struct {
 	*stateMachineContext
-	byName       map[string]queueEntry
-	queuesOnly   map[string]*queueState // byName without the tenants
-	unconfigured map[string]*queueState // includes all that evictIdle may remove
-	freed        []*queueState          // may have free permits for [attemptCommandHandler.resumeHandlers]; empty between commands
+	byName    map[string]*queueState // without the tenants, so that either kind can be listed alone
+	tenants   map[string]queueEntry  // by [TenantQueue]
+	maybeIdle []*queueState          // includes all that evictIdle may remove
+	freed     []*queueState          // may have free permits for [attemptCommandHandler.resumeHandlers]; empty between commands
 
 	usage     rateAndConcurrencyTable
 	resources resourceUsage
@@ -64,6 +64,7 @@ type queueState struct {
 	waiting   int
 	dequeued  uint64 // departures from the pending state since the process started
 	leased    int
+	maybeIdle bool                      // it is in queueTable.maybeIdle
 	critical  int                       // leased runs with Critical priority
 	yielded   int                       // leased runs without a permit
 	resuming  []concurrencyPermitWaiter // yielded runs waiting for a permit, sorted by fence
@@ -85,8 +86,7 @@ type concurrencyPermitWaiter struct {
 func newQueueTable(shared *stateMachineContext) *queueTable {
 	t := &queueTable{
 		stateMachineContext: shared, usage: rateAndConcurrencyTable{stateMachineContext: shared},
-		queuesOnly: make(map[string]*queueState), unconfigured: make(map[string]*queueState),
-		byName: make(map[string]queueEntry), templates: make(map[string]bool), resources: make(resourceUsage),
+		byName: make(map[string]*queueState), tenants: make(map[string]queueEntry), templates: make(map[string]bool), resources: make(resourceUsage),
 		tenantResources: make(tenantResourceUsage), stopping: newStoppingTable(shared),
 	}
 	t.defaultTenant = t.ensure(TenantQueue(AnyTenant))
@@ -104,7 +104,7 @@ func (t *queueTable) queuesFor(spec *Spec) queueAndTenantStates {
 	if !valid || last.spec.Queue != spec.Queue {
 		last.of[0] = t.ensure(spec.Queue)
 	}
-	tenant := t.byName[TenantQueue(spec.Tenant)].state // unlike ensure, this does not allocate the name
+	tenant := t.tenants[TenantQueue(spec.Tenant)].state // unlike ensure, this does not allocate the name
 	if tenant == nil {
 		tenant = t.ensure(TenantQueue(spec.Tenant))
 	}
@@ -287,7 +287,7 @@ func (t *queueTable) put(q *Queue, part QueuePart) Result {
 	// Validate Like only when it changes, so that a later edit of the template
 	// cannot prevent the application from starting.
 	if rec.Like != "" && rec.Like != current.Like {
-		if other := t.byName[TenantQueue(rec.Like)].state; other == nil || other == current || !other.Known || other.Like != "" { // prevents cycles
+		if other := t.tenants[TenantQueue(rec.Like)].state; other == nil || other == current || !other.Known || other.Like != "" { // prevents cycles
 			return Result{Code: CodeInvalid, Text: fmt.Sprintf("tenant %q is not configured, or is like another one itself", rec.Like)}
 		}
 	}
@@ -328,7 +328,7 @@ func (t *queueTable) set(current *queueState, rec Queue) {
 	}
 	if shared {
 		for _, q := range t.Tenants() {
-			if other := t.byName[q.Name].state; other != nil && len(other.resuming) > 0 {
+			if other := t.tenants[q.Name].state; other != nil && len(other.resuming) > 0 {
 				t.freed = append(t.freed, other)
 			}
 		}
@@ -355,7 +355,7 @@ func (t *queueTable) affectedLimiters(q *queueState, shared bool) iter.Seq[KeyID
 }
 
 func (t *queueTable) setConfig(current *queueState, rec Queue) {
-	t.unconfigured[current.Name] = current // it may have been reset
+	t.markMaybeIdle(current) // it may have been reset
 	t.configureAdmission(current, &rec)
 	t.variety.configure(current, rec)
 	t.revision++
@@ -376,22 +376,42 @@ func (t *queueTable) rateOf(id KeyID) Rate {
 	return t.limits(t.ensure(id.Queue)).Rate
 }
 
-func (t *queueTable) ensure(name string) *queueState {
-	entry := t.byName[name]
-	q := entry.state
-	if q == nil {
-		q = &queueState{Queue: NewQueue(name), waiting: entry.waiting}
-		t.byName[name], t.unconfigured[name] = queueEntry{state: q}, q
-		if _, isTenant := q.OfTenant(); !isTenant {
-			t.queuesOnly[name] = q
-		}
+func isTenantQueue(name string) bool { return strings.HasPrefix(name, TenantQueue("")) }
+
+// entry returns the row of a queue or tenant, which is zero if there is none.
+func (t *queueTable) entry(name string) queueEntry {
+	if isTenantQueue(name) {
+		return t.tenants[name]
 	}
+	return queueEntry{state: t.byName[name]}
+}
+
+func (t *queueTable) ensure(name string) *queueState {
+	entry := t.entry(name)
+	if entry.state != nil {
+		return entry.state
+	}
+
+	q := &queueState{Queue: NewQueue(name), waiting: entry.waiting}
+	if isTenantQueue(name) {
+		t.tenants[name] = queueEntry{state: q}
+	} else {
+		t.byName[name] = q
+	}
+	t.markMaybeIdle(q)
 	return q
+}
+
+func (t *queueTable) markMaybeIdle(q *queueState) {
+	if !q.maybeIdle {
+		q.maybeIdle = true
+		t.maybeIdle = append(t.maybeIdle, q)
+	}
 }
 
 // peek returns the named queue, or a placeholder that is not stored.
 func (t *queueTable) peek(name string) *queueState {
-	entry := t.byName[name]
+	entry := t.entry(name)
 	if entry.state != nil {
 		return entry.state
 	}
@@ -403,7 +423,7 @@ func (t *queueTable) hasFewRuns(spec *Spec) bool {
 	if spec.Tenant == "" {
 		return false
 	}
-	q := t.byName[TenantQueue(spec.Tenant)].state
+	q := t.tenants[TenantQueue(spec.Tenant)].state
 	return q == nil || q.waiting <= fewRuns
 }
 
@@ -412,7 +432,7 @@ func (t *queueTable) addWithoutState(r *Run) bool {
 	if r.Spec == t.last.spec || r.State == Running || r.HoldsKey() {
 		return false
 	}
-	entry := t.byName[TenantQueue(r.Spec.Tenant)]
+	entry := t.tenants[TenantQueue(r.Spec.Tenant)]
 	if entry.state != nil || entry.waiting == fewRuns {
 		return false
 	}
@@ -423,7 +443,7 @@ func (t *queueTable) addWithoutState(r *Run) bool {
 	}
 	queue.waiting++
 	entry.waiting++
-	t.byName[TenantQueue(r.Spec.Tenant)] = entry
+	t.tenants[TenantQueue(r.Spec.Tenant)] = entry
 	t.variety.count(r, queue, entry.waiting, +1)
 	return true
 }
@@ -440,6 +460,9 @@ func (t *queueTable) count(r *Run, n int) {
 
 	queues := t.queuesFor(r.Spec)
 	for _, q := range queues {
+		if q.waiting+q.leased+n == 0 {
+			t.markMaybeIdle(q)
+		}
 		if r.State != Running {
 			if q.waiting += n; n < 0 {
 				q.dequeued++
@@ -502,7 +525,12 @@ const maxIdleQueues = 1024
 // states yields the queues and tenants that have a state, in no order.
 func (t *queueTable) states() iter.Seq[*queueState] {
 	return func(yield func(*queueState) bool) {
-		for _, entry := range t.byName {
+		for _, q := range t.byName {
+			if !yield(q) {
+				return
+			}
+		}
+		for _, entry := range t.tenants {
 			if entry.state != nil && !yield(entry.state) {
 				return
 			}
@@ -512,20 +540,19 @@ func (t *queueTable) states() iter.Seq[*queueState] {
 
 // evictIdle frees memory by removing empty, unconfigured queues once there are more
 // than maxIdleQueues queues. They disappear from listings, but scheduling is unaffected.
+// It visits only those that have changed since the last time.
 func (t *queueTable) evictIdle() {
-	if len(t.byName) <= maxIdleQueues {
+	if len(t.byName)+len(t.tenants) <= maxIdleQueues {
 		return
 	}
-	for name, q := range t.unconfigured { // order does not matter
-		if q.waiting+q.leased > 0 {
-			continue
-		}
-		delete(t.unconfigured, name)
-		if q.Queue == (Queue{Name: name}) && q != t.defaultTenant {
-			delete(t.byName, name)
-			delete(t.queuesOnly, name)
+	for _, q := range t.maybeIdle {
+		q.maybeIdle = false
+		if q.waiting+q.leased == 0 && q.Queue == (Queue{Name: q.Name}) && q != t.defaultTenant {
+			delete(t.byName, q.Name)
+			delete(t.tenants, q.Name)
 		}
 	}
+	t.maybeIdle = nil
 	t.last.spec = nil
 }
 
@@ -562,7 +589,7 @@ func (t *queueTable) KeyAtWork(id KeyID) int {
 // AllQueues yields the configured, active and recently used queues, in no order.
 func (t *queueTable) AllQueues() iter.Seq[QueueStats] {
 	return func(yield func(QueueStats) bool) {
-		for _, q := range t.queuesOnly {
+		for _, q := range t.byName {
 			if !yield(q.stats()) {
 				return
 			}
@@ -574,12 +601,12 @@ func (t *queueTable) AllQueues() iter.Seq[QueueStats] {
 // Their configurations omit inherited limits, which [State.Bounds] includes.
 func (t *queueTable) AllTenants() iter.Seq[QueueStats] {
 	return func(yield func(QueueStats) bool) {
-		for name, entry := range t.byName {
+		for name, entry := range t.tenants {
 			stats := QueueStats{Queue: Queue{Name: name}, Waiting: entry.waiting}
 			if entry.state != nil {
 				stats = entry.state.stats()
 			}
-			if _, isTenant := stats.OfTenant(); isTenant && !yield(stats) {
+			if !yield(stats) {
 				return
 			}
 		}

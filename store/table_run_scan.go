@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"iter"
 	"maps"
-	"slices"
 )
 
 // LiveRuns yields the unfinished runs in no order.
@@ -40,15 +39,17 @@ func (t *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPag
 		// Collect these IDs first, in case their runs are packed meanwhile.
 		// Unpacking is harmless: it only shadows the entry in t.packed until the run
 		// finishes.
-		decoded := slices.Collect(maps.Keys(t.decoded))
-		if !start.IsZero() {
-			decoded = slices.DeleteFunc(decoded, func(id RunID) bool { return compare(id, start) <= 0 })
+		decoded := runIDHeap{ids: make([]RunID, 0, len(t.decoded)), compare: compare}
+		for id := range t.decoded { // order does not matter
+			if start.IsZero() || compare(id, start) > 0 {
+				decoded.ids = append(decoded.ids, id)
+			}
 		}
-		slices.SortFunc(decoded, compare)
+		decoded.init()
 		for page := nextPage(nil, start); len(page) > 0; page = nextPage(page[:0], page[len(page)-1]) {
 			for _, id := range page {
-				for ; len(decoded) > 0 && compare(decoded[0], id) <= 0; decoded = decoded[1:] {
-					if decoded[0] != id && !visit(decoded[0]) {
+				for len(decoded.ids) > 0 && compare(decoded.ids[0], id) <= 0 {
+					if earlier := decoded.pop(); earlier != id && !visit(earlier) {
 						return
 					}
 				}
@@ -57,11 +58,44 @@ func (t *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPag
 				}
 			}
 		}
-		for _, id := range decoded {
-			if !visit(id) {
+		for len(decoded.ids) > 0 {
+			if !visit(decoded.pop()) {
 				return
 			}
 		}
+	}
+}
+
+// A runIDHeap sorts IDs as they are consumed. A sort in advance would hold the state's
+// lock ten times as long before a listing yields its first run.
+type runIDHeap struct {
+	ids     []RunID
+	compare func(a, b RunID) int
+}
+
+func (h *runIDHeap) init() {
+	for i := len(h.ids)/2 - 1; i >= 0; i-- {
+		h.siftDown(i)
+	}
+}
+
+func (h *runIDHeap) pop() RunID {
+	first, last := h.ids[0], len(h.ids)-1
+	h.ids[0] = h.ids[last]
+	h.ids = h.ids[:last]
+	h.siftDown(0)
+	return first
+}
+
+func (h *runIDHeap) siftDown(i int) {
+	for child := 2*i + 1; child < len(h.ids); i, child = child, 2*child+1 {
+		if child+1 < len(h.ids) && h.compare(h.ids[child+1], h.ids[child]) < 0 {
+			child++
+		}
+		if h.compare(h.ids[i], h.ids[child]) <= 0 {
+			return
+		}
+		h.ids[i], h.ids[child] = h.ids[child], h.ids[i]
 	}
 }
 
