@@ -44,6 +44,9 @@ func (d *Dispatcher) followAdmissions(st *store.State, now clockReading) {
 		if q == nil || q.Name != c.Queue {
 			q = d.limits.queue(c.Queue)
 			q.syncAdmission(st)
+			if q.behind == 0 {
+				delete(d.timers.behindKey, q.Name)
+			}
 		}
 		d.limits.syncKeyActive(st, q, c.KeyID)
 		if c.Next.IsZero() {

@@ -10,14 +10,17 @@ const MaxAhead = 1000
 // except for those that r may overtake. It returns 0 on a follower, or if r is not due. The
 // count includes canceled runs that are still in the ready queue.
 func (d *Dispatcher) Ahead(r *store.Run) int {
-	now := d.cfg.now()
-	d.mu.Lock()
-	defer d.unlockQuery()
-	if !d.leading || r.Due-now.on(r.Clock) > releaseAhead {
+	return scanned(d, func(s *scan) int { return s.ahead(r) })
+}
+
+func (s *scan) ahead(r *store.Run) int {
+	d, now := s.d, s.now
+	if r.Due-now.on(r.Clock) > releaseAhead {
 		return 0
 	}
 
 	l, run := d.ready.inputOf(r, now), entryOf(r, now)
+	l.scan = s
 	if obstacle := d.ready.overtaking.obstacle(&l); obstacle != canOvertake && obstacle != quarterFull {
 		return l.countAhead(&run, MaxAhead, false)
 	}
@@ -29,7 +32,10 @@ func (d *Dispatcher) Ahead(r *store.Run) int {
 func (l *runStartCandidate) countAhead(run *queuedRun, limit int, overtakes bool) (n int) {
 	own := l.lineKey()
 	rank, priority := run.rank(own.class, own.within, l.elapsed), own.priorityOf(run, l.elapsed)
-	for p := range l.tenant.allPartitions() {
+	for p := range l.scan.partitionsOf(l.tenant) {
+		if n == limit {
+			break
+		}
 		if p.queue != l.queue {
 			continue
 		}

@@ -109,6 +109,7 @@ func (d *Dispatcher) handleResult(st *store.State, c *store.Command, res *store.
 func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now clockReading) {
 	if e.Run != nil {
 		d.quarantines.track(e.Run)
+		d.restarted.track(e.Run)
 	}
 	if e.Run != nil && e.Run.Key != "" {
 		d.tracker.followHeldKey(e.Run)

@@ -21,7 +21,7 @@ import (
 // audited when a queue has stalled.
 const (
 	auditEvery     = int64(time.Minute)
-	maxAuditedRows = 10_000 // unfinished runs, schedules and tenants
+	maxAuditedRows = 10_000 // unfinished runs, schedules, tenants, queues and keys
 
 	maxRowsAuditedAlways = 300 // in the mode [invariant.Audit]
 )
@@ -63,14 +63,14 @@ func (p *auditPlanner) applied(b *store.Batch) {
 }
 
 // due reports whether to audit now, and schedules the next audit.
-func (p *auditPlanner) due(st *store.State, tenants int, elapsed int64) bool {
+func (p *auditPlanner) due(st *store.State, tenants, queuesAndKeys int, elapsed int64) bool {
 	if len(p.inFlight) > 0 {
 		return false
 	}
 	rows := st.Live() + st.NumSchedules() + tenants
 	due := p.requested || invariant.Auditing() && rows <= maxRowsAuditedAlways
 	if elapsed >= p.next {
-		due = due || p.changed && rows <= maxAuditedRows
+		due = due || p.changed && rows+queuesAndKeys <= maxAuditedRows
 		p.next, p.changed = elapsed+auditEvery, false
 	}
 	p.requested = false
@@ -87,7 +87,7 @@ func (p *auditPlanner) sleep(elapsed, limit int64) int64 {
 
 // auditIfDue records a fault if an audit is due and fails.
 func (d *Dispatcher) auditIfDue(st *store.State, now clockReading) {
-	if !d.audits.due(st, len(d.fair.tenants), now.elapsed) || d.correcting {
+	if !d.audits.due(st, len(d.fair.tenants), len(d.limits.queues)+d.limits.keys.Len(), now.elapsed) || d.correcting {
 		return
 	}
 	if err := d.audit(st, now); err != nil {

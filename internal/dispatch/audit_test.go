@@ -13,7 +13,7 @@ func TestAudit_IsNotRoutineWithManyTenants(t *testing.T) {
 		requested, want bool
 	}{{maxAuditedRows, false, true}, {maxAuditedRows + 1, false, false}, {maxAuditedRows + 1, true, true}} {
 		p := auditPlanner{changed: true, requested: tc.requested}
-		if got := p.due(st, tc.tenants, auditEvery); got != tc.want {
+		if got := p.due(st, tc.tenants, 0, auditEvery); got != tc.want {
 			t.Errorf("%+v: due = %v", tc, got)
 		}
 	}

@@ -92,20 +92,17 @@ type QueueWait struct {
 // Waits counts the selected runs by queue, ignoring q.Limit. It returns nil on a follower.
 // It scans the selected partitions, but evaluates no gate.
 func (d *Dispatcher) Waits(q BacklogQuery) map[string]QueueWait {
-	now := d.cfg.now()
-	d.mu.Lock()
-	defer d.unlockQuery()
-	if !d.leading {
-		return nil
-	}
+	return scanned(d, func(s *scan) map[string]QueueWait { return s.waits(q) })
+}
 
+func (s *scan) waits(q BacklogQuery) (waits map[string]QueueWait) {
 	size := len(q.Queues)
 	if size+len(q.Tenants) == 0 {
-		size = d.ready.maxWaitingQueues()
+		size = s.d.ready.maxWaitingQueues()
 	}
-	waits := make(map[string]QueueWait, size)
-	for p := range d.ready.selected(q) {
-		n, first := p.waiting(now)
+	s.unlocked(func() { waits = make(map[string]QueueWait, size) })
+	for p := range s.selected(q) {
+		n, first := p.waiting(s.start)
 		w := waits[p.at.queue]
 		waits[p.at.queue] = QueueWait{w.Runs + n, older(w.First, first)}
 	}
@@ -113,74 +110,137 @@ func (d *Dispatcher) Waits(q BacklogQuery) map[string]QueueWait {
 		return waits
 	}
 	wanted := taskSet(q.Queues)
-	for name, queue := range d.limits.queues {
-		if queue.behind > 0 && (len(wanted) == 0 || wanted[name]) {
-			waits[name] = QueueWait{waits[name].Runs + queue.behind, waits[name].First}
+	for name, behind := range s.countsBehindKeys() {
+		if len(wanted) == 0 || wanted[name] {
+			waits[name] = QueueWait{waits[name].Runs + behind, waits[name].First}
 		}
 	}
 	return waits
 }
 
 // Backlog describes the selected runs, or returns nil on a follower. It scans the selected
-// partitions twice, and dispatch continues in between.
+// partitions twice.
 func (d *Dispatcher) Backlog(q BacklogQuery) *Backlog {
-	b, longest := newBacklog(d.Waits(q), q.Limit)
+	return scanned(d, func(s *scan) *Backlog {
+		b, waits := &backlogScan{scan: s, query: q}, s.waits(q)
+		s.unlocked(func() { b.begin(waits) })
+		for p := range s.selected(q) {
+			b.add(p)
+		}
+		b.countBehindKeys()
+		s.unlocked(b.listUnschedulable)
+		b.describeHolders()
+		b.updateOldest()
+		return b.result
+	})
+}
 
-	now := d.cfg.now()
-	d.mu.Lock()
-	defer d.unlockQuery()
-	if !d.leading {
-		return nil
+// maxUpdatedQueues limits the queues whose oldest runs are read again at the end of a scan.
+// It exceeds a page of the console.
+const maxUpdatedQueues = 1024
+
+// A backlogScan builds a [Backlog].
+type backlogScan struct {
+	*scan
+	query  BacklogQuery
+	result *Backlog
+
+	longest       []string                           // the first maxUpdatedQueues, by wait
+	oldest        map[string]map[string]*oldestHeaps // by those queues, and gate
+	free          freeSlotCache
+	unschedulable map[string]UnschedulableRun // by task
+}
+
+func (b *backlogScan) begin(waits map[string]QueueWait) {
+	b.result, b.longest = newBacklog(waits, b.query.Limit)
+	b.longest = b.longest[:min(len(b.longest), maxUpdatedQueues)]
+	b.oldest = make(map[string]map[string]*oldestHeaps, len(b.longest))
+	for _, name := range b.longest {
+		b.oldest[name] = make(map[string]*oldestHeaps)
+	}
+	b.free, b.unschedulable = make(freeSlotCache), make(map[string]UnschedulableRun)
+}
+
+func (b *backlogScan) add(p *pendingRunPartition) {
+	name := p.at.queue
+	if len(p.group.workers) == 0 {
+		if _, first := p.waiting(b.start); first.compare(b.unschedulable[p.at.task].BlockedRun) < 0 {
+			b.unschedulable[p.at.task] = UnschedulableRun{first, name}
+		}
+	}
+	queue, listed := b.result.Queues[name]
+	if !listed {
+		return
 	}
 
-	explained := taskSet(longest[:min(len(longest), q.Limit, maxExplainedQueues)])
-	heads := make(map[[2]string]*runHeap) // by explained queue and gate
-	free := make(freeSlotCache)
-	unschedulable := make(map[string]UnschedulableRun)
-	for p := range d.ready.selected(q) {
-		name := p.at.queue
-		if len(p.group.workers) == 0 {
-			if _, first := p.waiting(now); first.compare(unschedulable[p.at.task].BlockedRun) < 0 {
-				unschedulable[p.at.task] = UnschedulableRun{first, name}
-			}
+	oldest := b.oldest[name]
+	for h := range p.heaps() {
+		first := h.first(b.start)
+		gate := b.d.ready.heldBy(h, b.now)
+		if gate == "worker" && p.queue.Rate.N > 0 && b.free.hasSlotFor(p) {
+			gate = "queue_rate" // its next token is about to be used
 		}
-		queue, listed := b.Queues[name]
-		if !listed {
+		queue.add(gate, len(h.entries), first)
+		queue.addWait(&b.d.ready, h, first.Wait, b.now.elapsed)
+		if oldest == nil {
 			continue
 		}
-		for h := range p.heaps() {
-			first := h.first(now)
-			gate := d.ready.heldBy(h, now)
-			if gate == "worker" && p.queue.Rate.N > 0 && free.hasSlotFor(p) {
-				gate = "queue_rate" // its next token is about to be used
-			}
-			queue.addWait(&d.ready, h, first.Wait, now.elapsed)
-			g := queue.add(gate, len(h.entries), first)
-			if g.First == first && explained[name] {
-				heads[[2]string{name, g.Gate}] = h
-			}
+		if oldest[gate] == nil {
+			oldest[gate] = new(oldestHeaps)
 		}
-		b.Queues[name] = queue
+		oldest[gate].add(b.scan, h, first)
 	}
+	b.result.Queues[name] = queue
+}
 
-	for name, queue := range b.Queues {
-		for i, g := range queue.Gates {
-			if h := heads[[2]string{name, g.Gate}]; h != nil {
-				l := d.ready.headInput(h, now)
-				l.tracker = &d.tracker
-				queue.Gates[i].Holder = l.describeHolder(g.Gate)
+func (b *backlogScan) countBehindKeys() {
+	if len(b.query.Tenants) > 0 {
+		return
+	}
+	for name, queue := range b.result.Queues {
+		b.step()
+		if state := b.d.limits.queues[name]; state != nil && state.behind > 0 {
+			queue.add("order", state.behind, BlockedRun{})
+			b.result.Queues[name] = queue
+		}
+	}
+}
+
+func (b *backlogScan) listUnschedulable() {
+	for _, r := range b.unschedulable {
+		b.result.Unschedulable = append(b.result.Unschedulable, r)
+	}
+	b.result.limitUnschedulable(b.query.Limit)
+}
+
+func (b *backlogScan) describeHolders() {
+	for _, name := range b.longest[:min(len(b.longest), max(b.query.Limit, 0), maxExplainedQueues)] {
+		gates := b.result.Queues[name].Gates
+		for i, g := range gates {
+			if h := b.oldest[name][g.Gate].current(b.scan); h != nil {
+				l := b.d.ready.headInput(h, b.now)
+				l.scan = b.scan
+				gates[i].Holder = l.describeHolder(g.Gate)
 			}
 		}
-		if state := d.limits.queues[name]; state != nil && state.behind > 0 && len(q.Tenants) == 0 {
-			queue.add("order", state.behind, BlockedRun{})
-			b.Queues[name] = queue
+	}
+}
+
+// updateOldest replaces the oldest runs that have started during the scan. The queue with
+// the longest wait comes last, so that its result is the most recent.
+func (b *backlogScan) updateOldest() {
+	for _, name := range slices.Backward(b.longest) {
+		queue := b.result.Queues[name]
+		var first BlockedRun
+		for i, g := range queue.Gates {
+			if h := b.oldest[name][g.Gate].current(b.scan); h != nil {
+				queue.Gates[i].First = h.first(b.start)
+				first = older(first, queue.Gates[i].First)
+			}
 		}
+		queue.First = cmp.Or(first, queue.First)
+		b.result.Queues[name] = queue
 	}
-	for _, r := range unschedulable {
-		b.Unschedulable = append(b.Unschedulable, r)
-	}
-	b.limitUnschedulable(q.Limit)
-	return b
 }
 
 // A freeSlotCache records during one scan which groups have a worker with a free slot.
@@ -241,7 +301,7 @@ func (b *Backlog) limitUnschedulable(limit int) {
 }
 
 // add counts n runs that a gate blocks, of which first is the oldest.
-func (q *QueueBacklog) add(gate string, n int, first BlockedRun) *GateBacklog {
+func (q *QueueBacklog) add(gate string, n int, first BlockedRun) {
 	i := slices.IndexFunc(q.Gates, func(g GateBacklog) bool { return g.Gate == gate })
 	if i < 0 {
 		i = len(q.Gates)
@@ -250,29 +310,30 @@ func (q *QueueBacklog) add(gate string, n int, first BlockedRun) *GateBacklog {
 	g := &q.Gates[i]
 	g.Runs += n
 	g.First, q.First = older(g.First, first), older(q.First, first)
-	return g
 }
 
 func (b *readyQueue) maxWaitingQueues() int { return min(b.partitions.len(), len(b.limits.queues)) }
 
 // selected yields the partitions that q selects. If q names tenants, it visits only theirs.
-func (b *readyQueue) selected(q BacklogQuery) iter.Seq[*pendingRunPartition] {
+// The loop's body must not use s.
+func (s *scan) selected(q BacklogQuery) iter.Seq[*pendingRunPartition] {
 	queues := taskSet(q.Queues)
 	return func(yield func(*pendingRunPartition) bool) {
 		visit := func(p *pendingRunPartition) bool { return len(queues) > 0 && !queues[p.at.queue] || yield(p) }
 		if len(q.Tenants) == 0 {
-			for _, p := range b.partitions.all() {
+			for p := range s.partitions() {
 				if !visit(p) {
 					return
 				}
 			}
 		}
 		for name := range taskSet(q.Tenants) {
-			t := b.fair.tenants[name]
+			s.step()
+			t := s.d.fair.tenants[name]
 			if t == nil {
 				continue
 			}
-			for p := range t.allPartitions() {
+			for p := range s.partitionsOf(t) {
 				if !visit(p) {
 					return
 				}

@@ -37,6 +37,8 @@ type Dispatcher struct {
 	cfg  Config
 	wake chan struct{} // capacity 1: wake-ups coalesce
 
+	scanObserver *scanObserver // nil except in tests
+
 	mu           sync.Mutex // guards all below
 	leading      bool
 	timers       timerQueue
@@ -48,6 +50,7 @@ type Dispatcher struct {
 	tracker      leaseTracker
 	trials       trialPlanner
 	quarantines  quarantineIndex
+	restarted    restartedRunIndex
 	takeover     takeoverTimer
 	placements   placementReviewer
 	pruner       historyPruner
@@ -98,6 +101,7 @@ func (d *Dispatcher) reset() {
 	d.tracker.reset()
 	d.trials.reset()
 	d.quarantines.reset()
+	d.restarted = make(restartedRunIndex)
 	d.limits.reset()
 	d.fair.reset()
 	d.ready.reset(d.tracker.workers)
@@ -158,6 +162,7 @@ func (d *Dispatcher) lead(st *store.State, leading bool) {
 		}
 		d.shards.track(r)
 		d.quarantines.track(r)
+		d.restarted.track(r)
 		if r.State == store.Running {
 			d.tracker.adopt(st, r, now.elapsed)
 			d.timers.watch(r)
@@ -349,6 +354,7 @@ func (d *Dispatcher) nextLocked(now clockReading) time.Duration {
 	sleep = d.trials.sleep(now.elapsed, sleep)
 	sleep = d.shards.next(now, sleep)
 	sleep = min(sleep, d.pruner.by-now.elapsed)
+	sleep = d.fair.sweeper.sleep(now.elapsed, sleep)
 	sleep = d.nextPreempt(now, sleep)
 	sleep = d.index.failures.sleep(now.elapsed, d.canaries.sleep(now.elapsed, sleep))
 	sleep = d.takeover.sleep(now.elapsed, sleep)

@@ -22,6 +22,8 @@
 //   - The regular order keeps three quarters of a tenant's slots, and all of fewer than four.
 //   - The dispatcher is rebuilt after a panic or a failed audit (repair.go, audit.go).
 //     Only a fault that recurs at once halts the node. Tests fail on the first fault.
+//   - No read or periodic check keeps the lock for a time that grows with the backlog. A read
+//     is a [scan]. A check in Prepare samples, or resumes in the next entry ([idleSweeper]).
 //   - A pending run has no goroutine or runtime timer.
 //   - A tick of high or critical priority, or of a declared schedule, waits only behind
 //     the ticks in its own lane.

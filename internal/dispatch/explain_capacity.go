@@ -9,7 +9,8 @@ import (
 )
 
 // This file explains which work occupies the capacity that a run waits for, and what would
-// help. Its functions need [runStartCandidate].tracker, and scan every lease.
+// help. Its functions need [runStartCandidate].scan, and visit every lease. Dispatch
+// continues meanwhile, so they must not read the run's key.
 
 // describeHolder names the work that occupies what the run waits for at a closed gate, and
 // the remedy. It returns "" if that would add nothing to the gate's name.
@@ -67,7 +68,7 @@ func (l *runStartCandidate) busy() string {
 // execute this run. It returns nil if there is none, or if that tenant is unnamed or
 // is the run's own. The keys of sessions are those workers.
 func (l *runStartCandidate) soleTenant(sessions map[uint64]bool) (t *tenantState) {
-	for _, has := range l.tracker.leases {
+	for _, has := range l.scan.leases() {
 		_, eligible := sessions[has.session]
 		if has.place == store.PlaceYielded || has.queue.Name == store.Locks || !eligible {
 			continue // occupies none of those slots
@@ -93,7 +94,7 @@ type holding struct {
 func (l *runStartCandidate) largestHolder(selected func(*leaseState) bool) (h holding) {
 	all, sameLine, outranked := make(slotCounts), make(slotCounts), make(slotCounts)
 	var has leaseState // one for all iterations, since it escapes
-	for _, has = range l.tracker.leases {
+	for _, has = range l.scan.leases() {
 		if !has.holdsSlot() || !selected(&has) {
 			continue
 		}
@@ -153,7 +154,7 @@ func (l *runStartCandidate) orderRemedy(h *holding) string {
 		return ""
 	}
 
-	obstacle := l.tracker.ready.overtaking.obstacle(l)
+	obstacle := l.scan.d.ready.overtaking.obstacle(l)
 	switch {
 	case obstacle == canOvertake && h.sameLine > h.outranked:
 		return message.LineKeepsOrder
@@ -171,7 +172,7 @@ func (l *runStartCandidate) waitsBehind(selected func(*runHeap) bool) bool {
 	}
 	own := queuedRun{since: l.elapsedAt(l.clock, l.due)}
 	rank := own.rank(l.class, l.at.within, l.elapsed)
-	for p := range l.tenant.allPartitions() {
+	for p := range l.scan.partitionsOf(l.tenant) {
 		for w := range p.heaps() {
 			if e := w.head(); e.since <= own.since && e.rank(w.class, p.at.within, l.elapsed) >= rank && selected(w) {
 				return true

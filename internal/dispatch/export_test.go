@@ -195,3 +195,29 @@ func (d *Dispatcher) MarkKey(id store.KeyID) (unchanged func() bool) {
 		return k.breaker.state == marked
 	}
 }
+
+// SliceSize is the number of items that a scan or sweep visits in one hold of the lock.
+func SliceSize() int { return sliceSize.Get() }
+
+// ObserveScans makes scans call ended with the work of each slice, and between with the
+// lock released.
+func (d *Dispatcher) ObserveScans(ended func(work int), between func()) {
+	d.scanObserver = &scanObserver{ended, between}
+}
+
+// Tracked returns the number of queues and tenants that the dispatcher has counters for.
+func (d *Dispatcher) Tracked() int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return len(d.limits.queues) + len(d.fair.tenants)
+}
+
+// BehindKeyEntries returns the size of the index of runs behind ordered keys.
+func (d *Dispatcher) BehindKeyEntries() (n int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, heaps := range d.timers.behindKey {
+		n += len(heaps[store.Elapsed]) + len(heaps[store.Wall])
+	}
+	return n
+}

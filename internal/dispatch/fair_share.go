@@ -19,6 +19,8 @@ type fairShareScheduler struct {
 	// these depend on the workers. [fairShareScheduler.resetShares] removes the others.
 	active map[*tenantState]struct{}
 
+	sweeper idleSweeper // lists all tenants, and the limiter's queues
+
 	elapsed int64                // set by [rateAndConcurrencyLimiter.advance]
 	level   [numMeasures]float64 // highest usage of a tenant when it was served
 	floor   [numMeasures]float64 // minimum usage of every tenant
@@ -304,6 +306,7 @@ func (f *fairShareScheduler) tenant(name string) *tenantState {
 		t = &tenantState{since: f.elapsed, own: &noSettings, resources: &noResources}
 		t.Name, t.Queue = store.TenantQueue(name), &noSettings
 		f.tenants[t.name()] = t
+		f.sweeper.tenants.add(t)
 		f.resolve(t)
 		if len(f.tenants) == 2 { // a sole tenant's order is not maintained
 			for _, other := range f.tenants {

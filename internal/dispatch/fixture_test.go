@@ -133,6 +133,9 @@ func (w *fixture) apply(b *store.Batch) []store.Result {
 	return results
 }
 
+// view is a [dispatch.StateView].
+func (w *fixture) view(read func(*store.State)) { read(w.st) }
+
 func (w *fixture) id() store.RunID {
 	w.minted++
 	var entropy [10]byte

@@ -37,7 +37,7 @@ type runStartCandidate struct {
 	loadLimit int          // see [workerGroup.loadLimit]
 	worker    *workerState // chosen by the last gate
 
-	tracker *leaseTracker // set only for explanations
+	scan *scan // set only for explanations
 }
 
 // A prefetchPolicy limits how early a run may be sent to a worker.
@@ -377,9 +377,6 @@ func (g *runStartCondition) evaluate(l *runStartCandidate) RunStartCheckResult {
 		return RunStartCheckResult{Name: g.name, Open: true}
 	}
 	closed := RunStartCheckResult{Name: g.name, Reason: g.reason(l)}
-	if competitor := l.describeCompetitor(g.name); competitor != "" {
-		closed.Reason += "; " + competitor
-	}
 	if g.opens != nil {
 		closed.Until = g.opens(l) - l.elapsed + l.on(l.clock)
 	}
@@ -392,21 +389,31 @@ func (g *runStartCondition) evaluate(l *runStartCandidate) RunStartCheckResult {
 // Explain evaluates every precondition for starting a pending run, in order. The
 // first one that is not Open blocks the run. ok is false on a follower.
 func (d *Dispatcher) Explain(r *store.Run) (all []RunStartCheckResult, ok bool) {
-	now := d.cfg.now()
-	d.mu.Lock()
-	defer d.unlockQuery()
-	if !d.leading {
-		return nil, false
-	}
-	l := d.ready.inputOf(r, now)
+	all = scanned(d, func(s *scan) []RunStartCheckResult { return s.explain(r) })
+	return all, all != nil
+}
+
+func (s *scan) explain(r *store.Run) (all []RunStartCheckResult) {
+	d := s.d
+	l := d.ready.inputOf(r, s.now)
 	l.doubt, l.awaitsSync = d.timers.inDoubt(r), d.timers.hold.covers(r)
-	l.tracker, l.claim = &d.tracker, d.tracker.claims.active(r.ID)
+	l.scan, l.claim = s, d.tracker.claims.active(r.ID)
+
+	// All gates are judged in one slice. Only the reason of the last one scans.
 	for i := range gates {
 		if g := &gates[i]; (g.listed == nil || g.listed(l.queue)) && (!g.rare || g.blocks(&l)) {
 			all = append(all, g.evaluate(&l))
 		}
 	}
-	return d.explainRouter(all, &l), true
+	for i, g := range all {
+		if g.Open {
+			continue
+		}
+		if competitor := l.describeCompetitor(g.Name); competitor != "" {
+			all[i].Reason += "; " + competitor
+		}
+	}
+	return d.explainRouter(all, &l)
 }
 
 // resumingAhead returns a clause about the handlers that precede new runs at the

@@ -64,24 +64,28 @@ func (lim *rateAndConcurrencyLimiter) setKeyBreaker(k *concurrencyKeyUsage, next
 	lim.changedKeys = append(lim.changedKeys, &store.Queue{Name: k.Name(), Shut: next})
 }
 
-// expireKeyBreakers resets the circuit breakers of abandoned concurrency keys. A
-// tripped breaker normally resets after a probe run succeeds. An unused key gets no
-// probe run, so its breaker is reset after keyBreakerTTL instead. Each call examines only a
-// sample of a queue's keys, which the map's order makes random.
-func (lim *rateAndConcurrencyLimiter) expireKeyBreakers(e *logEntryBuilder) {
-	var expired []store.KeyID
-	for name := range lim.queues {
-		left := maxDecisions.Get()
-		for id := range e.st.TrippedKeys(name) {
-			if state := lim.key(id).breakerState(); state.Pause > 0 && e.elapsed-state.Until > keyBreakerTTL {
-				expired = append(expired, id)
-			}
-			left--
-			if left == 0 {
-				break
-			}
+// abandonedKeys lists concurrency keys whose circuit breaker has outlasted keyBreakerTTL.
+type abandonedKeys []store.KeyID
+
+// find adds the abandoned keys of q, and returns the number of keys that it examined. It
+// examines only a sample, which the map's order makes random.
+func (a *abandonedKeys) find(lim *rateAndConcurrencyLimiter, e *logEntryBuilder, q *queueState) (examined int) {
+	for id := range e.st.TrippedKeys(q.Name) {
+		if state := lim.key(id).breakerState(); state.Pause > 0 && e.elapsed-state.Until > keyBreakerTTL {
+			*a = append(*a, id)
+		}
+		examined++
+		if examined == maxDecisions.Get() {
+			break
 		}
 	}
+	return examined
+}
+
+// expireKeyBreakers resets the circuit breakers of abandoned concurrency keys. A
+// tripped breaker normally resets after a probe run succeeds. An unused key gets no
+// probe run, so its breaker is reset after keyBreakerTTL instead.
+func (lim *rateAndConcurrencyLimiter) expireKeyBreakers(e *logEntryBuilder, expired abandonedKeys) {
 	slices.SortFunc(expired, func(a, b store.KeyID) int { return cmp.Compare(a.Name(), b.Name()) }) // sorted for determinism
 	for _, id := range expired[:min(len(expired), maxDecisions.Get())] {
 		lim.setKeyBreaker(lim.key(id), store.Shut{})

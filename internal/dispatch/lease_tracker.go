@@ -481,24 +481,6 @@ func (r *leaseTracker) recordDuration(run *store.Run) {
 	r.took[run.Spec.Task] = max(took, 1)
 }
 
-// medianAges returns, by task, how long the attempts that hold a slot have been running.
-// That is a lower bound on their duration, and known before any has finished. The median
-// keeps a few stuck attempts from making all runs of the task look slow.
-func (r *leaseTracker) medianAges(elapsed int64) map[string]time.Duration {
-	starts := make(map[string][]int64)
-	for _, l := range r.leases {
-		if l.fence != 0 && l.place == store.PlaceHeld {
-			starts[l.spec.Task] = append(starts[l.spec.Task], l.since)
-		}
-	}
-	ages := make(map[string]time.Duration, len(starts))
-	for task, list := range starts {
-		slices.Sort(list)
-		ages[task] = time.Duration(elapsed - list[len(list)/2])
-	}
-	return ages
-}
-
 // rejected frees the capacity that the leader reserved when it proposed lease command
 // l. It does so only for the runs whose leases were rejected, and returns their IDs.
 func (r *leaseTracker) rejected(st *store.State, l *store.Lease, res *store.Result) (runs []store.RunID) {

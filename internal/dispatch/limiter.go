@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -46,6 +45,7 @@ func (lim *rateAndConcurrencyLimiter) queue(name string) *queueState {
 	if q == nil {
 		q = &queueState{limitState: limitState{Name: name, Queue: new(store.NewQueue(name))}}
 		lim.queues[name] = q
+		lim.fair.sweeper.queues.add(q)
 	}
 	return q
 }
@@ -102,21 +102,6 @@ func (lim *rateAndConcurrencyLimiter) restoreRate(r *store.Rated) {
 		lim.key(id).next = r.Next
 	default:
 		lim.queue(r.Key).next = r.Next
-	}
-}
-
-// forgetIdle drops idle queues and tenants that have no configuration.
-func (lim *rateAndConcurrencyLimiter) forgetIdle(elapsed int64) {
-	maps.DeleteFunc(lim.queues, func(_ string, q *queueState) bool { return q.idle() })
-	for name, t := range lim.fair.tenants {
-		if t.own == &noSettings && !t.inherited && t.unused() && t.next <= elapsed {
-			for _, s := range t.shares {
-				delete(s.group.of, t)
-			}
-			t.shares = nil // a timer may still unblock the tenant
-			delete(lim.fair.tenants, name)
-			delete(lim.fair.active, t)
-		}
 	}
 }
 
@@ -187,7 +172,7 @@ type leaseState struct {
 
 	loadedBytes int32 // see maxLoadedBytes
 
-	// Set once the lease is committed, for [leaseTracker.medianAges].
+	// Set once the lease is committed, for [scan.medianAges].
 	spec  *store.Spec
 	since int64 // elapsed ns at which it was granted or adopted
 }

@@ -1,8 +1,10 @@
 package dispatch
 
 import (
+	"cmp"
 	"iter"
 	"math/rand/v2"
+	"slices"
 )
 
 // A partitionTable holds the non-empty partitions. Those of a tenant form a list. Most tenants
@@ -10,7 +12,13 @@ import (
 type partitionTable struct {
 	list   []*pendingRunPartition // in no order
 	others map[runPartitionKey]*pendingRunPartition
+
+	bounds []*int // of the open cursors
 }
+
+// A partitionCursor iterates over a [partitionTable] that changes meanwhile. It has yet
+// to visit list[next:end], and a removal keeps the other partitions on their side of both bounds.
+type partitionCursor struct{ next, end int }
 
 func (m *partitionTable) len() int { return len(m.list) }
 
@@ -45,6 +53,9 @@ func (m *partitionTable) add(p *pendingRunPartition) {
 }
 
 func (m *partitionTable) remove(p *pendingRunPartition) {
+	if len(m.bounds) > 0 {
+		m.movePastCursors(p)
+	}
 	end := len(m.list) - 1
 	last := m.list[end]
 	m.list[p.index], last.index = last, p.index
@@ -65,6 +76,38 @@ func (m *partitionTable) remove(p *pendingRunPartition) {
 		p.tenant.firstPartition, p.tenant.severalLines = nil, false
 	}
 	p.prev, p.next = nil, nil
+}
+
+// movePastCursors moves p behind all bounds, where the last partition can take its place.
+func (m *partitionTable) movePastCursors(p *pendingRunPartition) {
+	slices.SortFunc(m.bounds, func(a, b *int) int { return cmp.Compare(*a, *b) })
+	for _, bound := range m.bounds {
+		if p.index < *bound {
+			*bound--
+			other := m.list[*bound]
+			m.list[p.index], m.list[*bound] = other, p
+			other.index, p.index = p.index, *bound
+		}
+	}
+}
+
+func (m *partitionTable) openCursor() *partitionCursor {
+	c := &partitionCursor{end: len(m.list)}
+	m.bounds = append(m.bounds, &c.next, &c.end)
+	return c
+}
+
+// advance returns the next partition of c, or nil.
+func (m *partitionTable) advance(c *partitionCursor) *pendingRunPartition {
+	if c.next == c.end {
+		return nil
+	}
+	c.next++
+	return m.list[c.next-1]
+}
+
+func (m *partitionTable) closeCursor(c *partitionCursor) {
+	m.bounds = slices.DeleteFunc(m.bounds, func(bound *int) bool { return bound == &c.next || bound == &c.end })
 }
 
 // all yields the partitions in no order. None may be added or removed meanwhile.

@@ -82,6 +82,7 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 	if d.pruner.due(e.elapsed) {
 		d.prune(e)
 	}
+	d.limits.sweepIdle(e)
 	d.wakeIfDueLocked() // Applied is not called for an empty batch
 }
 
@@ -140,8 +141,8 @@ func reports(calls []store.Command) iter.Seq[*store.Report] {
 
 // prune drops expired history, ended sessions without leases, and idle queues.
 func (d *Dispatcher) prune(e *logEntryBuilder) {
-	d.limits.forgetIdle(e.elapsed)
-	d.limits.expireKeyBreakers(e)
+	d.fair.sweeper.begin()
+	d.limits.sweepIdle(e)
 	d.pruner.prune(e, d.timers.leap != nil)
 	d.tracker.forgetSessions(e)
 	d.index.failures.prune(e.elapsed)

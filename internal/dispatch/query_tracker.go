@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"errors"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -248,19 +249,18 @@ type StalledSchedule struct {
 // StalledSchedules returns the schedules blocked by a failing custom trigger,
 // unordered, each with its longest-lasting failure.
 func (d *Dispatcher) StalledSchedules() []StalledSchedule {
-	d.mu.Lock()
-	defer d.unlockQuery()
-	oldest := make(map[uint64]*pendingTriggerEval)
-	for key, a := range d.timers.queries.pending {
-		if was := oldest[key.number]; a.err != nil && (was == nil || a.failed < was.failed) {
-			oldest[key.number] = a
-		}
-	}
+	return scanned(d, (*scan).stalledSchedules)
+}
 
-	elapsed := d.cfg.now().elapsed
-	list := make([]StalledSchedule, 0, len(oldest))
-	for _, a := range oldest {
-		list = append(list, StalledSchedule{a.query.Schedule.ID, a.query.Schedule.Trigger.Name, a.err, time.Duration(elapsed - a.failed)})
+func (s *scan) stalledSchedules() (list []StalledSchedule) {
+	oldest := make(map[uint64]StalledSchedule)
+	for key, a := range s.d.timers.queries.pending {
+		stalledFor := time.Duration(s.start.elapsed - a.failed)
+		if was, found := oldest[key.number]; a.err != nil && (!found || stalledFor > was.For) {
+			oldest[key.number] = StalledSchedule{a.query.Schedule.ID, a.query.Schedule.Trigger.Name, a.err, stalledFor}
+		}
+		s.step()
 	}
+	s.unlocked(func() { list = slices.Collect(maps.Values(oldest)) })
 	return list
 }

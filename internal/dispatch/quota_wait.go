@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -21,9 +20,16 @@ type QuotaBlockedSchedule struct {
 // BlockedTicks returns, for each schedule, the first tick that is blocked by a limit
 // on pending runs (MaxWaiting). The result is unordered, and empty on a follower.
 func (d *Dispatcher) BlockedTicks() []QuotaBlockedSchedule {
-	d.mu.Lock()
-	defer d.unlockQuery()
-	return slices.Collect(maps.Values(d.timers.overQuota))
+	return scanned(d, func(s *scan) (blocked []QuotaBlockedSchedule) {
+		for _, t := range d.timers.overQuota {
+			if len(blocked) == cap(blocked) { // the elements are large
+				s.unlocked(func() { blocked = slices.Grow(blocked, len(blocked)+1) })
+			}
+			blocked = append(blocked, t)
+			s.step()
+		}
+		return blocked
+	})
 }
 
 // deferOverQuota reports whether the schedule's oldest waiting tick cannot start

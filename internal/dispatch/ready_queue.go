@@ -34,7 +34,8 @@ type readyQueue struct {
 	overtaking  overtakingRule
 	reservation resourceReservation
 	critical    criticalBacklog
-	strays      bool // see strayLocks
+	strays      bool   // see strayLocks
+	resets      uint64 // see [scan]
 	specs       specDecoder
 	looseKeys   keyInterner
 
@@ -61,6 +62,7 @@ func (b *readyQueue) clear(workers map[uint64]*workerState) {
 
 // reset discards all runs. The limiter and the fair share scheduler must be empty of them.
 func (b *readyQueue) reset(workers map[uint64]*workerState) {
+	b.resets++
 	b.looseKeys, b.candidate, b.firstByShare = keyInterner{}, runStartCandidate{}, leaseCandidate{}
 	b.overtaking = overtakingRule{ready: b, off: b.overtaking.off, indexed: make(map[*tenantState]struct{})}
 	b.byKey = make(partitionsByKey)

@@ -105,7 +105,7 @@ func TestRebuild_AttemptKeepsItsAge(t *testing.T) {
 	w := newFixture(t, 0)
 	w.leaseToRemoteWorker(spec())
 	w.passRebuilding(time.Minute)
-	if got := w.d.OccupiedWorkers(w.st, time.Second); len(got) != 1 || got[0].For != time.Minute {
+	if got := w.d.OccupiedWorkers(w.view, time.Second); len(got) != 1 || got[0].For != time.Minute {
 		t.Errorf("OccupiedWorkers = %+v, want one for a minute", got)
 	}
 }

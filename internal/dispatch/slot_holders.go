@@ -23,35 +23,34 @@ const minSlotWait = int64(10 * time.Second)
 // OccupiedWorkers returns, in no order, the workers whose slots are all taken by
 // attempts that began at least age ago. It is empty on a follower. It scans every
 // lease, and the ready queue only if there is such a worker.
-func (d *Dispatcher) OccupiedWorkers(st *store.State, age time.Duration) (occupied []OccupiedWorker) {
-	now := d.cfg.now()
-	d.mu.Lock()
-	defer d.unlockQuery()
-	if !d.leading {
-		return nil
-	}
-
-	for session, o := range d.tracker.longAttempts(st, now, age) {
-		if w := d.tracker.workers[session]; w != nil && w.slots > 0 && len(o.Runs) >= w.slots {
-			o.Name, o.Slots = w.capabilities.Node, w.slots
-			o.Waiting = d.ready.awaitingSlot(st, w, now)
-			occupied = append(occupied, o)
+func (d *Dispatcher) OccupiedWorkers(view StateView, age time.Duration) []OccupiedWorker {
+	return scanned(d, func(s *scan) (occupied []OccupiedWorker) {
+		waiting := make(map[uint64]map[string]bool)
+		for session, o := range s.longAttempts(view, age) {
+			if w := d.tracker.workers[session]; w != nil && w.slots > 0 && len(o.Runs) >= w.slots {
+				o.Name, o.Slots, o.Waiting = w.capabilities.Node, w.slots, make(map[string]bool)
+				waiting[session] = o.Waiting
+				occupied = append(occupied, o)
+			}
 		}
-	}
-	return occupied
+		if len(occupied) > 0 {
+			s.findAwaitingSlot(view, waiting)
+		}
+		return occupied
+	})
 }
 
 // longAttempts returns, by session, the runs that have held a slot for at least age. The
 // start of an adopted lease is not replicated, so its run's due time is used.
-func (r *leaseTracker) longAttempts(st *store.State, now clockReading, age time.Duration) map[uint64]OccupiedWorker {
+func (s *scan) longAttempts(view StateView, age time.Duration) map[uint64]OccupiedWorker {
 	bySession := make(map[uint64]OccupiedWorker)
-	for id, l := range r.leases {
-		observed := time.Duration(now.elapsed - l.since)
+	for id, l := range s.leases() {
+		observed := time.Duration(s.now.elapsed - l.since)
 		if !l.holdsSlot() || !l.adopted && observed < age {
 			continue
 		}
-		run := st.LiveRun(id)
-		if run == nil || run.AtSite() || now.on(run.Clock)-run.Due < int64(age) {
+		run := s.liveRun(view, id)
+		if run == nil || run.State != store.Running || run.AtSite() || s.now.on(run.Clock)-run.Due < int64(age) {
 			continue
 		}
 
@@ -65,24 +64,43 @@ func (r *leaseTracker) longAttempts(st *store.State, now clockReading, age time.
 	return bySession
 }
 
-// awaitingSlot returns the tasks with due runs that w could start if it had a free slot.
-func (b *readyQueue) awaitingSlot(st *store.State, w *workerState, now clockReading) map[string]bool {
-	tasks := make(map[string]bool)
-	for p := range b.selected(BacklogQuery{}) {
-		if !tasks[p.at.task] && slices.Contains(p.group.workers, w) && b.lacksOnlySlot(st, p, now) {
-			tasks[p.at.task] = true
+// findAwaitingSlot adds to the set of each session in waiting the tasks with due runs that
+// its worker could start if it had a free slot.
+func (s *scan) findAwaitingSlot(view StateView, waiting map[uint64]map[string]bool) {
+	type groupTask struct {
+		group *workerGroup
+		task  string
+	}
+	isListed := func(w *workerState) bool { return waiting[w.session] != nil }
+	settled := make(map[groupTask]bool)
+	for p := range s.partitions() {
+		key := groupTask{p.group, p.at.task}
+		done, known := settled[key]
+		if !known {
+			done = !slices.ContainsFunc(p.group.workers, isListed)
+			settled[key] = done
+		}
+		if done || !s.lacksOnlySlot(view, p) {
+			continue
+		}
+
+		settled[key] = true
+		for _, w := range key.group.workers {
+			if isListed(w) {
+				waiting[w.session][key.task] = true
+			}
 		}
 	}
-	return tasks
 }
 
 // lacksOnlySlot reports whether a run of p has been due for minSlotWait, and could start in a free slot.
-func (b *readyQueue) lacksOnlySlot(st *store.State, p *pendingRunPartition, now clockReading) bool {
+func (s *scan) lacksOnlySlot(view StateView, p *pendingRunPartition) bool {
 	if p.at.task == store.Locks {
 		return false
 	}
 	for h := range p.heaps() {
-		if e := h.head(); now.on(e.clock)-e.due >= minSlotWait && h.isCurrent(e, st.LiveRun(e.id)) && b.heldBy(h, now) == "worker" {
+		e := *h.head()
+		if s.now.on(e.clock)-e.due >= minSlotWait && s.d.ready.heldBy(h, s.now) == "worker" && h.isCurrent(&e, s.liveRun(view, e.id)) {
 			return true
 		}
 	}

@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -83,27 +82,33 @@ type TimingOutTask struct {
 
 // TimingOutTasks returns such tasks in no order, or nil on a follower. It scans the leases
 // only while attempts keep timing out, and the ready queue only if it returns a task.
-func (d *Dispatcher) TimingOutTasks(st *store.State) (tasks []TimingOutTask) {
-	now := d.cfg.now()
-	d.mu.Lock()
-	defer d.unlockQuery()
-	streaks := d.tracker.timeouts
-	maps.DeleteFunc(streaks, func(_ slotHolder, s timeoutStreak) bool { return now.elapsed > s.expires })
-	if !d.leading || len(streaks) == 0 {
+func (d *Dispatcher) TimingOutTasks(view StateView) []TimingOutTask {
+	return scanned(d, func(s *scan) []TimingOutTask { return s.timingOutTasks(view) })
+}
+
+func (s *scan) timingOutTasks(view StateView) (tasks []TimingOutTask) {
+	streaks := s.d.tracker.timeouts
+	for holder, streak := range streaks {
+		if s.now.elapsed > streak.expires {
+			delete(streaks, holder)
+		}
+		s.step()
+	}
+	if len(streaks) == 0 {
 		return nil
 	}
 
-	for holder, filled := range d.tracker.filledByTimeouts() {
+	for holder, filled := range s.filledByTimeouts() {
 		t := TimingOutTask{Task: holder.task, Queue: holder.queue, Run: streaks[holder].run}
 		for w, held := range filled {
 			t.Held += min(held, w.slots)
 			t.Slots += w.slots
 		}
 		isFilled := func(w *workerState) bool { return filled[w] > 0 }
-		for p := range d.ready.selected(BacklogQuery{}) {
+		for p := range s.partitions() {
 			name := p.queue.Name
 			preferred := name != t.Queue && (t.Waiting == "" || name < t.Waiting)
-			if preferred && slices.ContainsFunc(p.group.workers, isFilled) && d.ready.lacksOnlySlot(st, p, now) {
+			if preferred && slices.ContainsFunc(p.group.workers, isFilled) && s.lacksOnlySlot(view, p) {
 				t.Waiting = name
 			}
 		}
@@ -114,13 +119,13 @@ func (d *Dispatcher) TimingOutTasks(st *store.State) (tasks []TimingOutTask) {
 
 // filledByTimeouts finds the workers on which tasks with a streak together hold most slots.
 // It lists each worker under the largest of those tasks, with that task's leases.
-func (r *leaseTracker) filledByTimeouts() map[slotHolder]map[*workerState]int {
-	bySession := make(map[uint64]slotCounts)
-	for _, l := range r.leases {
+func (s *scan) filledByTimeouts() map[slotHolder]map[*workerState]int {
+	r, bySession := &s.d.tracker, make(map[uint64]slotCounts)
+	for _, l := range s.leases() {
 		if !l.holdsSlot() {
 			continue
 		}
-		if s := r.timeouts[l.holder()]; s.lead >= minTimeouts && s.last-s.first >= minTimeoutSpan {
+		if streak := r.timeouts[l.holder()]; streak.lead >= minTimeouts && streak.last-streak.first >= minTimeoutSpan {
 			if bySession[l.session] == nil {
 				bySession[l.session] = make(slotCounts)
 			}

@@ -1,8 +1,8 @@
 package dispatch
 
 import (
-	"cmp"
 	"encoding/json"
+	"iter"
 	"math"
 	"slices"
 	"time"
@@ -16,7 +16,7 @@ type ReadyRunStats struct {
 	Runs   int           `json:"runs"`           // includes canceled runs not yet popped
 	Held   int           `json:"held,omitempty"` // blocked by a limit or pause, so more workers would not help
 	Work   time.Duration `json:"work,omitempty"` // estimated total run time, excluding runs blocked by a rate or key
-	Oldest time.Duration `json:"oldest"`         // wait of the oldest run
+	Oldest time.Duration `json:"oldest"`         // wait of the oldest run; see also [Dispatcher.WaitsBehindKeys]
 	First  store.RunID   `json:"first,omitzero"` // the oldest run; zero if all wait for their key or are at sites
 
 	// AtSites counts the queue's leased runs that sites hold. Runs that wait for a site are Held.
@@ -51,32 +51,31 @@ func (s *ReadyRunStats) UnmarshalJSON(data []byte) error {
 
 // Demand summarizes the due runs by queue, or returns nil on a follower. It scans
 // every partition of the ready queue, and every lease.
-func (d *Dispatcher) Demand() map[string]ReadyRunStats {
-	now := d.cfg.now()
-	d.mu.Lock()
-	defer d.unlockQuery()
-	if !d.leading {
-		return nil
-	}
+func (d *Dispatcher) Demand() map[string]ReadyRunStats { return scanned(d, (*scan).demand) }
 
-	ready := make(map[string]ReadyRunStats, d.ready.maxWaitingQueues())
-	open := spareCapacities{make(map[*limitState]*spareCapacity), make(map[[2]*limitState]int)}
-	overQuota := d.fair.runsOverQuota(now.elapsed)
-	for _, l := range d.ready.partitions.all() {
-		l.addDemand(now.elapsed, d.limits.slots, open)
+func (s *scan) demand() map[string]ReadyRunStats {
+	d := s.d
+	var ready map[string]ReadyRunStats
+	size := d.ready.maxWaitingQueues()
+	s.unlocked(func() { ready = make(map[string]ReadyRunStats, size) })
+
+	open := newSpareCapacities(d.limits.slots)
+	for l := range s.partitions() {
+		l.addDemand(s.now.elapsed, open)
 	}
 	sites := d.tracker.siteLabels()
 	var ages map[string]time.Duration
 	if d.ready.partitions.len() > 0 {
-		ages = d.tracker.medianAges(now.elapsed)
+		ages = s.medianAges()
 	}
-	for key, l := range d.ready.partitions.all() {
+	for l := range s.partitions() {
+		key := &l.at
 		r := ready[key.queue]
-		n, first := l.waiting(now)
+		n, first := l.waiting(s.start)
 
-		eligible, follow := 0, 0.0
+		eligible, follow, overQuota := 0, 0.0, open.planQuota(l, s.now.elapsed)
 		if key.requires == nil || !slices.ContainsFunc(key.requires.labels, func(p store.Pair) bool { return sites[p] }) {
-			eligible, follow = l.startable(now.elapsed, open, overQuota[l])
+			eligible, follow = l.startable(s.now.elapsed, open, overQuota)
 		}
 		r.Runs += n
 		r.Held += n - eligible
@@ -85,16 +84,47 @@ func (d *Dispatcher) Demand() map[string]ReadyRunStats {
 		ready[key.queue] = r
 	}
 
-	for name, q := range d.limits.queues {
-		if r := ready[name]; q.behind > 0 {
-			r.Runs, r.Held = r.Runs+q.behind, r.Held+q.behind
-			ready[name] = r
-		}
+	for name, behind := range s.countsBehindKeys() {
+		r := ready[name]
+		r.Runs, r.Held = r.Runs+behind, r.Held+behind
+		ready[name] = r
 	}
 	if len(sites) > 0 {
-		d.tracker.countAtSites(ready)
+		s.countAtSites(ready)
 	}
 	return ready
+}
+
+// countsBehindKeys yields the queues with runs behind an ordered key, and their number.
+func (s *scan) countsBehindKeys() iter.Seq2[string, int] {
+	return func(yield func(string, int) bool) {
+		for name, q := range s.d.limits.queues {
+			if q.behind > 0 && !yield(name, q.behind) {
+				return
+			}
+			s.step()
+		}
+	}
+}
+
+// medianAges returns, by task, how long the attempts that hold a slot have been running.
+// That is a lower bound on their duration, and known before any has finished. The median
+// keeps a few stuck attempts from making all runs of the task look slow.
+func (s *scan) medianAges() map[string]time.Duration {
+	starts := make(map[string][]int64)
+	for _, l := range s.leases() {
+		if l.fence != 0 && l.place == store.PlaceHeld {
+			starts[l.spec.Task] = append(starts[l.spec.Task], l.since)
+		}
+	}
+	ages := make(map[string]time.Duration, len(starts))
+	s.unlocked(func() {
+		for task, list := range starts {
+			slices.Sort(list)
+			ages[task] = time.Duration(s.now.elapsed - list[len(list)/2])
+		}
+	})
+	return ages
 }
 
 // siteLabels returns the labels for which [store.State.GoesToSite] is true.
@@ -109,9 +139,9 @@ func (r *leaseTracker) siteLabels() map[store.Pair]bool {
 	return labels
 }
 
-func (r *leaseTracker) countAtSites(queues map[string]ReadyRunStats) {
-	for _, l := range r.leases {
-		if ses := r.sessions[l.session]; l.fence != 0 && ses != nil && ses.Site != nil {
+func (s *scan) countAtSites(queues map[string]ReadyRunStats) {
+	for _, l := range s.leases() {
+		if ses := s.d.tracker.sessions[l.session]; l.fence != 0 && ses != nil && ses.Site != nil {
 			stats := queues[l.spec.Queue]
 			stats.AtSites++
 			queues[l.spec.Queue] = stats
@@ -153,8 +183,35 @@ type spareCapacity struct {
 
 // spareCapacities holds the spare capacity of each queue and tenant with due runs.
 type spareCapacities struct {
-	of    map[*limitState]*spareCapacity
-	taken map[[2]*limitState]int // a limited tenant's assigned permits, by queue and tenant
+	slots   uint64 // of all workers
+	known   map[*limitState]*spareCapacity
+	taken   map[[2]*limitState]int            // a limited tenant's assigned permits, by queue and tenant
+	planned map[[2]*limitState]map[string]int // likewise for the resources under a tenant's quota
+
+	unlimited spareCapacity // shared by the tenants without limits
+}
+
+func newSpareCapacities(slots uint64) *spareCapacities {
+	return &spareCapacities{
+		slots: slots, known: make(map[*limitState]*spareCapacity), taken: make(map[[2]*limitState]int), planned: make(map[[2]*limitState]map[string]int),
+		unlimited: spareCapacity{permits: math.MaxInt, starts: math.MaxInt},
+	}
+}
+
+// of returns the spare capacity of l's queue and tenant, as of the first call for each.
+func (c *spareCapacities) of(l *pendingRunPartition, elapsed int64) (queue, tenant *spareCapacity) {
+	find := func(q *limitState) *spareCapacity {
+		spare := c.known[q]
+		if spare == nil {
+			spare = q.headroom(elapsed, c.slots)
+			c.known[q] = spare
+		}
+		return spare
+	}
+	if t := l.tenant; t.Limit == 0 && t.Rate.N == 0 && !stopped(t.Queue) {
+		return find(&l.queue.limitState), &c.unlimited
+	}
+	return find(&l.queue.limitState), find(&l.tenant.limitState)
 }
 
 func (q *limitState) headroom(elapsed int64, slots uint64) *spareCapacity {
@@ -220,55 +277,47 @@ func (l *pendingRunPartition) runsFor(rate store.Rate, units int) int {
 }
 
 // addDemand adds the rate limit tokens that the partition's runs need to the entries
-// for their queue and tenant in open, creating the entries if necessary. elapsed is the
-// current monotonic time (ns), and slots is the total number of worker slots.
-func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open spareCapacities) {
-	none := false
-	for _, q := range l.queues() {
-		if open.of[q] == nil {
-			open.of[q] = q.headroom(elapsed, slots)
-		}
-		none = none || open.of[q].permits == 0
-	}
-	if none { // the queue or tenant cannot start any more runs
+// for their queue and tenant in open. elapsed is the current monotonic time (ns).
+func (l *pendingRunPartition) addDemand(elapsed int64, open *spareCapacities) {
+	own, tenant := open.of(l, elapsed)
+	if own.permits == 0 || tenant.permits == 0 { // the queue or tenant cannot start any more runs
 		return
 	}
 	n := l.demand(elapsed)
-	open.of[&l.queue.limitState].demand += n * l.cost(l.queue.Rate)
-	open.of[&l.tenant.limitState].demand += n
+	own.demand += n * l.cost(l.queue.Rate)
+	tenant.demand += n
 }
 
-// runsOverQuota returns how much of each partition's demand exceeds its tenant's resource
-// quotas. As with permits, each queue may count all of the unused quota.
-func (f *fairShareScheduler) runsOverQuota(elapsed int64) map[*pendingRunPartition]int {
-	over := make(map[*pendingRunPartition]int)
-	for t := range f.active {
-		if t.MaxUses == "" && t.MaxUsesPerRun == "" {
-			continue
-		}
-		byQueue := slices.SortedStableFunc(t.allPartitions(), func(a, b *pendingRunPartition) int { return cmp.Compare(a.at.queue, b.at.queue) })
-		planned := make(map[string]int)
-		for i, l := range byQueue {
-			if i > 0 && l.queue != byQueue[i-1].queue {
-				clear(planned)
-			}
-			demand := l.demand(elapsed)
-			fit := min(demand, t.runsWithinQuota(l.at.uses(), planned))
-			over[l] = demand - fit
-			for _, u := range l.at.uses() {
-				planned[u.Name] += fit * int(u.N)
-			}
-		}
+// planQuota assigns what is left of a tenant's resource quotas to the demand of l, and returns
+// how many of those runs do not fit. As with permits, each queue may count all of the unused quota.
+func (c *spareCapacities) planQuota(l *pendingRunPartition, elapsed int64) (over int) {
+	t, uses := l.tenant, l.at.uses()
+	if len(uses) == 0 || t.MaxUses == "" && t.MaxUsesPerRun == "" {
+		return 0
 	}
-	return over
+	planned := c.planned[l.queues()]
+	demand := l.demand(elapsed)
+	fit := min(demand, t.runsWithinQuota(uses, planned))
+	if t.resources.partitions == 1 { // there may be a million such tenants
+		return demand - fit
+	}
+
+	if planned == nil {
+		planned = make(map[string]int)
+		c.planned[l.queues()] = planned
+	}
+	for _, u := range uses {
+		planned[u.Name] += fit * int(u.N)
+	}
+	return demand - fit
 }
 
 // startable estimates how many of the partition's runs could start given enough workers:
 // at counts immediate starts, and follow counts starts within demandAhead ns. open
 // holds the spare capacity of each queue and tenant. The caller must first fill it by
 // calling addDemand on every partition. overQuota of the runs do not fit a resource quota.
-func (l *pendingRunPartition) startable(elapsed int64, open spareCapacities, overQuota int) (at int, follow float64) {
-	own, tenant := open.of[&l.queue.limitState], open.of[&l.tenant.limitState]
+func (l *pendingRunPartition) startable(elapsed int64, open *spareCapacities, overQuota int) (at int, follow float64) {
+	own, tenant := open.of(l, elapsed)
 	if own.permits == 0 || tenant.permits == 0 {
 		return 0, 0
 	}

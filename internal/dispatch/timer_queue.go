@@ -30,6 +30,8 @@ type timerQueue struct {
 	stale    int                           // approximate number of stale timers
 	expiries map[store.RunID]engine.Handle // deadline timers; see watch
 
+	behindKey behindKeyIndex
+
 	schedules   scheduleTable
 	summaries   *attention.Index                // of the state; set with each tick timer
 	waits       map[uint64]int64                // timer of the first pending start (elapsed ns), by schedule number
@@ -87,6 +89,7 @@ func (a *timerQueue) reset() {
 	*a = timerQueue{
 		cfg: a.cfg, ready: a.ready, burst: a.burst, throttle: a.throttle, startup: a.startup,
 		expiries:  make(map[store.RunID]engine.Handle),
+		behindKey: make(behindKeyIndex),
 		schedules: make(scheduleTable),
 		waits:     make(map[uint64]int64),
 		overQuota: make(map[uint64]QuotaBlockedSchedule),
@@ -151,6 +154,7 @@ func (a *timerQueue) arm(st *store.State, r *store.Run, now clockReading) {
 	case a.inDoubt(r):
 	case r.Due == store.Never: // a later event releases it
 	case st.AwaitsTurn(r): // see followAdmissions
+		a.behindKey.add(st, r)
 	case r.Spec.Exclusive && len(stoppingIn(st).BlockingRetry(r)) > 0: // a later event releases it
 	case r.Due-now.on(r.Clock) <= releaseAhead:
 		a.ready.push(r, now)
@@ -228,6 +232,7 @@ func (a *timerQueue) clear(now clockReading) {
 	a.ticks = tickLanes{}
 	a.throttle.dropTimers()
 	clear(a.expiries)
+	clear(a.behindKey)
 	a.deadlines = heldDeadlines{}
 	a.schedules.disarm()
 	clear(a.waits)

@@ -18,20 +18,19 @@ type UnschedulableRuns struct {
 // their quota, in no order. A task with more than [health.MaxListed] reasons has one entry,
 // with the reason of its oldest run. It scans every partition of the ready queue if some
 // runs lack a worker or use resources, and is empty on a follower.
-func (d *Dispatcher) Unschedulable() (all []UnschedulableRuns) {
-	now := d.cfg.now()
-	d.mu.Lock()
-	defer d.unlockQuery()
+func (d *Dispatcher) Unschedulable() []UnschedulableRuns { return scanned(d, (*scan).unschedulable) }
+
+func (s *scan) unschedulable() (all []UnschedulableRuns) {
 	mayBlock := func(g *workerGroup) bool {
 		mayUseResources := len(g.sizeClass) > 0 || g.coordinates
 		return g.partitions > 0 && (len(g.workers) == 0 || mayUseResources)
 	}
-	if !slices.ContainsFunc(d.index.groups, mayBlock) {
+	if !slices.ContainsFunc(s.d.index.groups, mayBlock) {
 		return nil
 	}
 
 	tasks := make(map[string]*unschedulableTask)
-	for p := range d.ready.selected(BacklogQuery{}) {
+	for p := range s.partitions() {
 		_, _, oversized := p.tenant.Oversized(p.at.uses())
 		if len(p.group.workers) > 0 && !oversized {
 			continue
@@ -39,9 +38,10 @@ func (d *Dispatcher) Unschedulable() (all []UnschedulableRuns) {
 		if tasks[p.at.task] == nil {
 			tasks[p.at.task] = &unschedulableTask{reasonOf: make(map[*workerRequirements]int)}
 		}
-		tasks[p.at.task].add(p, oversized, now)
+		tasks[p.at.task].add(p, oversized, s.start)
 	}
 	for name, t := range tasks {
+		s.step()
 		if len(t.reasons) > health.MaxListed {
 			why := health.Join(t.oldest.whyUnschedulable(), health.Plain(message.OtherRequirements))
 			t.reasons = []UnschedulableRuns{{name, why, t.runs}}
@@ -57,7 +57,7 @@ type unschedulableTask struct {
 	reasons []UnschedulableRuns
 	runs    int
 	first   BlockedRun
-	oldest  *pendingRunPartition // has first
+	oldest  pendingRunPartition // a copy of the one that has first, since workers may change during the scan
 
 	// reasonOf caches indexes of reasons, since each of many tenants has its own partition.
 	reasonOf map[*workerRequirements]int
@@ -67,7 +67,7 @@ func (t *unschedulableTask) add(p *pendingRunPartition, oversized bool, now cloc
 	n, first := p.waiting(now)
 	t.runs += n
 	if first.compare(t.first) < 0 {
-		t.first, t.oldest = first, p
+		t.first, t.oldest = first, *p
 	}
 	if len(t.reasons) > health.MaxListed {
 		return

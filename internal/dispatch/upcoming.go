@@ -22,46 +22,67 @@ type UpcomingTimers struct {
 
 // Upcoming returns the delayed runs and the schedules with a timer within lead. Its cost
 // does not depend on the later ones. The result is empty on a follower.
-func (d *Dispatcher) Upcoming(lead time.Duration) (u UpcomingTimers) {
-	now := d.cfg.now()
-	d.mu.Lock()
-	defer d.unlockQuery()
-	if !d.leading {
-		return u
-	}
+func (d *Dispatcher) Upcoming(lead time.Duration) UpcomingTimers {
+	return scanned(d, func(s *scan) UpcomingTimers {
+		u := UpcomingTimers{Took: maps.Clone(d.tracker.took), Runs: s.upcomingRuns(lead)}
+		u.Schedules = s.upcomingSchedules(lead)
+		if len(u.Runs)+len(u.Schedules) == 0 {
+			return u
+		}
 
-	u.Took = maps.Clone(d.tracker.took)
-	for i, wheel := range d.timers.wheels {
-		limit := len(u.Runs) + maxUpcoming
-		for t := range wheel.DueBy(now.on(store.Clock(i)) + int64(lead)) {
+		u.Ages = make(map[store.RunID]time.Duration)
+		for id, l := range s.leases() {
+			if l.fence != 0 && l.place == store.PlaceHeld && len(u.Ages) < maxUpcoming {
+				u.Ages[id] = time.Duration(s.now.elapsed - l.since)
+			}
+		}
+		return u
+	})
+}
+
+// upcomingRuns reads each wheel in one slice, because a wheel must not change meanwhile.
+func (s *scan) upcomingRuns(lead time.Duration) (runs []store.RunID) {
+	for i, wheel := range s.d.timers.wheels {
+		before := len(runs)
+		for t := range wheel.DueBy(s.start.on(store.Clock(i)) + int64(lead)) {
 			if t.kind == runDue {
-				u.Runs = append(u.Runs, t.id)
+				runs = append(runs, t.id)
 			}
-			if len(u.Runs) == limit {
+			if len(runs)-before == maxUpcoming {
 				break
 			}
 		}
-	}
-	for q := range d.timers.ticks.all() {
-		limit := len(u.Schedules) + maxUpcoming
-		for t := range q.dueBy(now.on(q.clock) + int64(lead)) {
-			if d.timers.schedules.armed(t.number) == t.due {
-				u.Schedules = append(u.Schedules, d.timers.summaries.Get(t.number).ID)
-			}
-			if len(u.Schedules) == limit {
-				break
-			}
+		s.work += len(runs) - before
+		s.step()
+		if s.outdated() {
+			break
 		}
 	}
+	return runs
+}
 
-	if len(u.Runs)+len(u.Schedules) == 0 {
-		return u
-	}
-	u.Ages = make(map[store.RunID]time.Duration)
-	for id, l := range d.tracker.leases {
-		if l.fence != 0 && l.place == store.PlaceHeld && len(u.Ages) < maxUpcoming {
-			u.Ages[id] = time.Duration(now.elapsed - l.since)
+// upcomingSchedules likewise reads each lane in one slice.
+func (s *scan) upcomingSchedules(lead time.Duration) (ids []string) {
+	timers := &s.d.timers
+	var due []tickTimer
+	for q := range timers.ticks.all() {
+		due = due[:0]
+		for t := range q.dueBy(s.start.on(q.clock) + int64(lead)) {
+			if timers.schedules.armed(t.number) == t.due {
+				due = append(due, t)
+			}
+			if len(due) == maxUpcoming {
+				break
+			}
+		}
+		s.work += len(due)
+
+		for _, t := range due {
+			s.step()
+			if timers.schedules.armed(t.number) == t.due {
+				ids = append(ids, timers.summaries.Get(t.number).ID)
+			}
 		}
 	}
-	return u
+	return ids
 }

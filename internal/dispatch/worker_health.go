@@ -137,20 +137,20 @@ func (d *Dispatcher) Attached() map[uint64]WorkerStatus {
 
 // OfflineSiteRuns counts the runs that disconnected sites hold, by session. If there is such
 // a site, it scans every lease. The result is empty on a follower.
-func (d *Dispatcher) OfflineSiteRuns() map[uint64]int {
-	d.mu.Lock()
-	defer d.unlockQuery()
+func (d *Dispatcher) OfflineSiteRuns() map[uint64]int { return scanned(d, (*scan).offlineSiteRuns) }
+
+func (s *scan) offlineSiteRuns() map[uint64]int {
 	held := make(map[uint64]int)
-	for id, ses := range d.tracker.sessions {
-		if ses.Site != nil && d.tracker.workers[id] == nil {
+	for id, ses := range s.d.tracker.sessions {
+		if ses.Site != nil && s.d.tracker.workers[id] == nil {
 			held[id] = 0
 		}
 	}
-	if !d.leading || len(held) == 0 {
+	if len(held) == 0 {
 		return nil
 	}
 
-	for _, l := range d.tracker.leases {
+	for _, l := range s.leases() {
 		if _, ok := held[l.session]; ok {
 			held[l.session]++
 		}

@@ -30,8 +30,7 @@ const (
 // usual for their task, or if they have a time limit and delay no other task.
 // It includes the problems of [troubleDetector.checkTimeouts].
 func (d *troubleDetector) checkSlots(ctx context.Context) []health.Problem {
-	var workers []dispatch.OccupiedWorker
-	d.replica.View(func(st *store.State) { workers = d.dispatch.OccupiedWorkers(st, failing.MaxWait) })
+	workers := d.dispatch.OccupiedWorkers(d.replica.View, failing.MaxWait)
 	slices.SortFunc(workers, func(a, b dispatch.OccupiedWorker) int {
 		return cmp.Or(cmp.Compare(b.For, a.For), cmp.Compare(a.Name, b.Name))
 	})
@@ -78,8 +77,7 @@ const starvationMemory = 2 * time.Minute
 // checkTimeouts reports the tasks that fill workers with attempts that keep timing out,
 // while another queue waits. Such attempts may be waiting for that very queue.
 func (d *troubleDetector) checkTimeouts() (problems []health.Problem) {
-	var tasks []dispatch.TimingOutTask
-	d.replica.View(func(st *store.State) { tasks = d.dispatch.TimingOutTasks(st) })
+	tasks := d.dispatch.TimingOutTasks(d.replica.View)
 	slices.SortFunc(tasks, func(a, b dispatch.TimingOutTask) int { return cmp.Compare(a.Queue, b.Queue) })
 
 	_, elapsed := d.replica.LeaderNow()

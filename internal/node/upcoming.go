@@ -129,6 +129,9 @@ func (e *upcomingEstimator) withDurations(sources iter.Seq[upcoming.Source], rec
 		}
 
 		for s := range sources {
+			if s.Spec == nil {
+				continue
+			}
 			batch = append(batch, s)
 			if len(batch) == durationBatch && !yieldBatch() {
 				return

@@ -33,6 +33,9 @@ type CompileFunc func(*store.State, *store.Schedule) (dispatch.CompiledTrigger, 
 
 // Sources yields the source of each timer, unless a pause or quota keeps its runs from starting
 // or they go to a site. The running attempts of the same queues follow.
+//
+// In place of each timer or attempt that it skips, it yields a Source without a Spec, so that
+// the caller can limit how long it holds the state's lock.
 func Sources(st *store.State, timers *dispatch.UpcomingTimers, compile CompileFunc) iter.Seq[Source] {
 	known := make(map[string]*store.QueueStats)
 	limits := func(name string) *store.QueueStats {
@@ -43,32 +46,41 @@ func Sources(st *store.State, timers *dispatch.UpcomingTimers, compile CompileFu
 		return known[name]
 	}
 
-	return func(yield func(Source) bool) {
-		offer := func(s Source) (more bool) {
-			s.queue = limits(s.Spec.Queue)
-			s.tenant = limits(store.TenantQueue(s.Spec.Tenant))
-			_, _, oversized := s.tenant.Oversized(s.Spec.Uses)
-			return oversized || s.queue.Paused || s.tenant.Paused || st.GoesToSite(s.Spec) || yield(s)
+	ifStartable := func(s Source) Source {
+		s.queue = limits(s.Spec.Queue)
+		s.tenant = limits(store.TenantQueue(s.Spec.Tenant))
+		if _, _, oversized := s.tenant.Oversized(s.Spec.Uses); oversized || s.queue.Paused || s.tenant.Paused || st.GoesToSite(s.Spec) {
+			return Source{}
 		}
+		return s
+	}
+
+	return func(yield func(Source) bool) {
 		for _, id := range timers.Runs {
-			r := st.LiveRun(id)
-			if needsSlot(st, r) && !offer(Source{Spec: r.Spec, key: r.Key, clock: r.Clock, due: r.Due}) {
+			var s Source
+			if r := st.LiveRun(id); needsSlot(st, r) {
+				s = ifStartable(Source{Spec: r.Spec, key: r.Key, clock: r.Clock, due: r.Due})
+			}
+			if !yield(s) {
 				return
 			}
 		}
 		for _, id := range timers.Schedules {
-			sc := st.Schedule(id)
-			if sc != nil && !sc.Paused && sc.Next != 0 && !offer(scheduleSource(st, sc, compile)) {
+			var s Source
+			if sc := st.Schedule(id); sc != nil && !sc.Paused && sc.Next != 0 {
+				s = ifStartable(scheduleSource(st, sc, compile))
+			}
+			if !yield(s) {
 				return
 			}
 		}
 
 		for id, age := range timers.Ages {
-			r := st.LiveRun(id)
-			if r == nil || r.AtSite() || known[r.Spec.Queue] == nil || hasNextTick(r, timers) {
-				continue
+			var s Source
+			if r := st.LiveRun(id); r != nil && !r.AtSite() && known[r.Spec.Queue] != nil && !hasNextTick(r, timers) {
+				s = Source{Spec: r.Spec, queue: known[r.Spec.Queue], running: true, age: age}
 			}
-			if !yield(Source{Spec: r.Spec, queue: known[r.Spec.Queue], running: true, age: age}) {
+			if !yield(s) {
 				return
 			}
 		}
