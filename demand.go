@@ -20,7 +20,7 @@ type Demand struct {
 	Running int           `json:"running"`         // leased runs, including waiting handlers that hold no slot
 	Ready   int           `json:"ready"`           // due runs that more workers could start; if rate limited, within a minute
 	Held    int           `json:"held"`            // due runs blocked by a limit or pause, which more workers would not start
-	Oldest  time.Duration `json:"oldest,omitzero"` // wait time of the oldest due run
+	Oldest  time.Duration `json:"oldest,omitzero"` // wait time of the oldest due run, even if it waits behind an ordered key
 
 	// Work estimates the total execution time of due runs from recent durations,
 	// or from the age of the running attempts if that is greater. It excludes runs

@@ -104,6 +104,11 @@ func (s *Scheduler) EnqueueEach(ctx context.Context, calls []Call) ([]EnqueueRes
 // On error, runs is nil unless the error is [ErrOutcomeUnknown], which means that
 // the runs may have been created.
 func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates bool) (runs []store.NewRun, res store.Result, err error) {
+	defer func() {
+		if err != nil {
+			noteRejection(ctx, s, calls, err)
+		}
+	}()
 	ctx = callerContext(ctx, s)
 	if err := s.checkAndSync(ctx); err != nil {
 		return nil, res, opError(err, "enqueue")
@@ -135,6 +140,13 @@ func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates boo
 	}
 	node.WarnOfOwnKey(ctx, res.Runs...)
 	return e.Runs, res, err
+}
+
+// noteRejection updates the metric of rejected enqueues after calls have failed with err.
+func noteRejection(ctx context.Context, s *Scheduler, calls []Call, err error) {
+	if s != nil && len(calls) > 0 {
+		componentsOf(s).node.Runs.NoteRejection(ctx, calls[0].Task(), err)
+	}
 }
 
 // encodeInputs encodes the inputs of e's runs with the codec, which may select its key

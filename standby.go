@@ -7,6 +7,7 @@ import (
 	"iter"
 
 	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -99,6 +100,13 @@ func forwardEnqueue(ctx context.Context, s *Scheduler, owner ownerClient, calls 
 	if len(calls) == 0 {
 		return nil, nil
 	}
+	submitted := false
+	defer func() {
+		if err != nil && (!submitted || errors.Is(err, nodeerr.ErrNoOwner)) { // the owner counts the others
+			noteRejection(ctx, s, calls, err)
+		}
+	}()
+
 	cfg := componentsOf(s).cfg
 	e, err := newReviewedEnqueue(ctx, s, cfg.Edition, calls, cfg.MaxPayload, false)
 	if err != nil {
@@ -112,7 +120,7 @@ func forwardEnqueue(ctx context.Context, s *Scheduler, owner ownerClient, calls 
 	if err := node.EncodeInputs(ctx, cfg.Codec, e, cfg.MaxPayload); err != nil {
 		return nil, err
 	}
-	e.SkipDuplicates = skipDuplicates
+	e.SkipDuplicates, submitted = skipDuplicates, true
 	return owner.Submit(ctx, e)
 }
 

@@ -88,6 +88,9 @@ func (a *ruleBasedAnalyzer) checkQueueLimits(ctx context.Context, _ *scheduleAna
 		if is.Limit == 0 || q.Running < is.Limit || q.Held == 0 || q.Oldest < long || free < is.Limit {
 			continue
 		}
+		if is.Ordered && !a.limitBlocksOldRun(ctx, q.Queue, long) { // Oldest includes the runs behind a key
+			continue
+		}
 		why := fmt.Sprintf("%s blocked by the limit of %d for up to %s, while %d slots are free", formatRuns(q.Held), is.Limit, formatDuration(q.Oldest), free)
 		found = append(found, Finding{
 			Rule: "narrow", Severity: "note", Queue: q.Queue, Text: why,
@@ -95,4 +98,21 @@ func (a *ruleBasedAnalyzer) checkQueueLimits(ctx context.Context, _ *scheduleAna
 		})
 	}
 	return found, nil
+}
+
+// limitBlocksOldRun reports whether a queue's limit is what blocks one of a sample of its
+// ready runs that are older than age.
+func (a *ruleBasedAnalyzer) limitBlocksOldRun(ctx context.Context, queue string, age time.Duration) bool {
+	const sample = 1000
+	f := scheduler.RunFilter{Queues: []string{queue}, States: []scheduler.RunState{scheduler.Ready}, To: time.Now().Add(-age), Limit: sample}
+	for run, err := range a.sched.Runs(ctx, f) {
+		if err != nil {
+			return false
+		}
+		why, err := a.sched.Explain(ctx, run.ID)
+		if err == nil && slices.ContainsFunc(why.Gates, func(g scheduler.Gate) bool { return g.Name == "queue_limit" && !g.Open }) {
+			return true
+		}
+	}
+	return false
 }

@@ -121,7 +121,11 @@ func (rt *router) serve(q *apiRequest, i int) error {
 	if owner := internals.Node(rt.live.sched).Owner(q.ctx()); owner != nil && q.route.relayed() {
 		return rt.relay(q, owner)
 	}
-	out, err := rt.dispatch(q, i)
+	dispatch := rt.dispatch
+	if q.route.enqueues {
+		dispatch = rt.dispatchEnqueue
+	}
+	out, err := dispatch(q, i)
 	if err == nil {
 		q.respond(out)
 	}

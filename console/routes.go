@@ -14,6 +14,8 @@ type apiRoute struct {
 	summary string
 	scans   bool // it may respond with a [scanProgress]
 
+	enqueues bool // every failure is a rejected enqueue
+
 	in, out reflect.Type
 	handle  func(q *apiRequest, in any) (any, error) // in points to a validated, authorized input
 }
@@ -30,6 +32,11 @@ func newRoute[In, Out any](pattern string, action Action, summary string, handle
 	}
 }
 
+func enqueueing(r apiRoute) apiRoute {
+	r.enqueues = true
+	return r
+}
+
 func (r *apiRoute) streams() bool { return r.out == reflect.TypeFor[*streamResponse]() }
 
 func routeTable(h *apiHandlers) []apiRoute {
@@ -42,8 +49,8 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET pulse", Read, "Get per-minute run and failure counts, and upcoming ticks.", h.reports.activity),
 
 		newRoute("GET runs", Read, "List matching runs, newest first.", h.runs.list),
-		newRoute("POST runs", Enqueue, "Enqueue a run. Supports Idempotency-Key.", h.enqueues.enqueue),
-		newRoute("POST runs/many", Enqueue, "Enqueue several runs atomically. Supports Idempotency-Key.", h.enqueues.enqueueMany),
+		enqueueing(newRoute("POST runs", Enqueue, "Enqueue a run. Supports Idempotency-Key.", h.enqueues.enqueue)),
+		enqueueing(newRoute("POST runs/many", Enqueue, "Enqueue several runs atomically. Supports Idempotency-Key.", h.enqueues.enqueueMany)),
 		newRoute("GET runs/find", Read, "Get the unfinished run with a unique key, or else the one that finished last.", h.runs.find),
 		newRoute("GET runs/tally", Read, "Count matching runs, grouped by field.", h.reports.countRuns),
 		newRoute("GET causes", Read, "List failed runs grouped by cause.", h.reports.causes),
@@ -66,7 +73,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("DELETE runs/{id}", Delete, "Delete a finished run with its steps and logs. Requires --console-allow-delete (in Go, Config.AllowDelete).", h.runs.delete),
 		newRoute("POST runs/{id}/pause", Cancel, "Pause a run, so that no new attempt or step starts.", h.runs.pause),
 		newRoute("POST runs/{id}/resume", Cancel, "Resume a paused run.", h.runs.resume),
-		newRoute("POST runs/{id}/again", Enqueue, "Enqueue a new run with the same input and options.", h.enqueues.runAgain),
+		enqueueing(newRoute("POST runs/{id}/again", Enqueue, "Enqueue a new run with the same input and options.", h.enqueues.runAgain)),
 		newRoute("POST runs/{id}/signals/{name}", Approve, "Send a signal, such as an approval, to a run.", h.runs.signal),
 		newRoute("POST runs/{id}/updates/{name}", Approve, "Send an update to a workflow and wait for its reply. Supports Idempotency-Key.", h.runs.update),
 		newRoute("POST updates/{name}", Enqueue, "Send an update to the run with a unique key or ID, enqueueing it if there is none. Also requires approve. Supports Idempotency-Key.", h.enqueues.updateOrStart),
@@ -92,7 +99,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("POST schedules/batch", ChangeSchedule, "Create or replace many schedules, with an outcome for each.", h.editor.setEach),
 		newRoute("PUT schedules/{id}", ChangeSchedule, "Update fields of a schedule. Supports If-Match.", h.editor.update),
 		newRoute("DELETE schedules/{id}", ChangeSchedule, "Delete a schedule. Its existing runs continue.", h.editor.delete),
-		newRoute("POST schedules/{id}/run", Enqueue, "Run a schedule now.", h.enqueues.runSchedule),
+		enqueueing(newRoute("POST schedules/{id}/run", Enqueue, "Run a schedule now.", h.enqueues.runSchedule)),
 		newRoute("POST schedules/{id}/pause", ChangeSchedule, "Pause a schedule.", h.editor.pause),
 		newRoute("POST schedules/{id}/resume", ChangeSchedule, "Resume a paused schedule.", h.editor.resume),
 		newRoute("POST schedules/{id}/backfill", ChangeSchedule, "Run the ticks in a time range that have not run.", h.editor.backfill),

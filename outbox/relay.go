@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/timeskip"
 )
@@ -32,6 +33,7 @@ type relay struct {
 	box    *Box
 	db     *sql.DB
 	to     scheduler.Client
+	runs   *node.RunService // counts rejections; nil for a remote client
 	log    *slog.Logger
 	wakeCh chan struct{} // requests an immediate poll
 
@@ -86,7 +88,7 @@ func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error 
 
 	r := &relay{box: b, db: db, to: to, wakeCh: make(chan struct{}, 1), batchSize: maxBatchRows}
 	if local {
-		r.log = root.Node(s).Logger()
+		r.log, r.runs = root.Node(s).Logger(), root.Node(s).Runs
 		r.duplicates.metrics = root.Node(s).Telemetry()
 		r.testClock = timeskip.Of(root.Node(s).Replica.Clock())
 		r.delays = newDelayRebaser(r.testClock)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -179,13 +180,15 @@ func (r *relay) enqueue(ctx context.Context, rows []claimedRow) error {
 		for i, row := range batch {
 			calls[i] = row.call
 		}
-		_, err := r.to.EnqueueMany(ctx, calls)
+		callCtx, request := r.runs.BeginEnqueue(ctx) // bisection and redelivery are not rejections
+		_, err := r.to.EnqueueMany(callCtx, calls)
 		conflict, duplicate := errors.AsType[*scheduler.UniqueError](err)
 		switch {
 		case err == nil:
 			size = 2 * len(batch)
 			pending = setOutcome(pending, len(batch), nil)
 		case isUnavailable(err):
+			request.End(batch[0].task, node.RejectionOf(err))
 			setOutcome(pending, len(batch), err)
 			return err
 		case len(batch) > 1:
@@ -195,6 +198,7 @@ func (r *relay) enqueue(ctx context.Context, rows []claimedRow) error {
 		case errors.Is(err, scheduler.ErrConflict): // already delivered
 			pending = setOutcome(pending, 1, nil)
 		default:
+			request.End(batch[0].task, node.RejectionOf(err))
 			pending = setOutcome(pending, 1, err)
 		}
 	}

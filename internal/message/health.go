@@ -83,6 +83,7 @@ const (
 	WorkflowStepRepeated      = "workflow %q may have done the same work twice; check what both steps did, and whether an item was left out (latest run: %v): %s"
 	WorkflowUnordered         = "workflow %q could not keep its goroutines in order, so a replay may see other values in the variables that they share (run %v): %s"
 	WorkflowBranchBlocked     = "workflow %q was held up by a branch that blocked outside of a wait; replace channels and locks with WaitUntil, and move slow work into a step (latest run: %v): %s"
+	TaskRestarting            = "deploys keep restarting task %q without a new checkpoint (runs: %d, such as %v, restarted %d times); save its progress, or split it into steps"
 	WorkflowFailureUnreceived = "workflow %q has not waited for a step or branch that failed (runs: %d, such as %v): %s"
 	WorkflowFailureIgnored    = "workflow %q succeeded without waiting for a step that failed; wait for the step, or mark it Optional (latest run: %v): %s"
 	WorkflowMisuse            = "workflow %q has a programming error that retries cannot fix (runs: %d, such as %v): %s"
@@ -151,6 +152,7 @@ const (
 	ScheduleKeepsFailing = "its schedule is reported as failing"
 	TaskKeepsFailing     = "its task is reported as failing"
 	TaskMayHang          = "its task has held a worker's slots for over ten minutes, and may be hung"
+	RunKeepsRestarting   = "deploys have restarted it %d times without a new checkpoint"
 	WorkflowKeepsGrowing = "it keeps adding steps, and is reported as oversized"
 )
 
@@ -174,6 +176,7 @@ const (
 	MoreRecreatedSchedules = "additional schedules that an older generation has recreated: %d"
 	MoreIncompatibleRuns   = "additional runs waiting for a worker with compatible workflow code: %d"
 	MorePausedWorkflows    = "additional tasks with workflows that are paused on failure: %d"
+	MoreRestartingTasks    = "additional tasks that deploys keep restarting: %d"
 	MoreUnreceivedFailures = "additional workflows that have not waited for a failure: %d"
 	MoreMisusedWorkflows   = "additional workflows with a programming error: %d"
 	MoreUndecodableTasks   = "additional tasks with undecodable input: %d"

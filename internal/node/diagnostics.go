@@ -40,6 +40,7 @@ type dispatchInspector interface {
 	TasksAwaitingVoter() []string
 	Unschedulable() []dispatch.UnschedulableRuns
 	Waits(dispatch.BacklogQuery) map[string]dispatch.QueueWait
+	WaitsBehindKeys(dispatch.StateView) map[string]time.Duration
 }
 
 // describeStalls describes the schedules, queues and runs that cannot make progress. Some

@@ -204,7 +204,16 @@ func (r *RunService) checkUnused(ctx context.Context, e store.Enqueue) (*store.E
 // RunNow enqueues a run of a schedule. Reusing id returns [store.ErrConflict].
 func (r *RunService) RunNow(ctx context.Context, schedule string, id store.RunID) error {
 	if err := r.replica.Check(); err != nil {
+		r.NoteRejection(ctx, "", err)
 		return err
 	}
-	return r.replica.Call(ctx, store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: schedule, Run: id}})
+	err := r.replica.Call(ctx, store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: schedule, Run: id}})
+	if err != nil {
+		var task string
+		if sc := r.replica.Schedule(schedule); sc != nil {
+			task = sc.Spec.Task
+		}
+		r.NoteRejection(ctx, task, err)
+	}
+	return err
 }

@@ -101,7 +101,7 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 		err = r.explainPending(ctx, e)
 	}
 	e.Reason += r.silentWorkerNote(ctx, run) + lateResultNote(run)
-	e.Reason += r.pausedChildNote(run) + r.unreceivedNote(run) + signalNotes(run) + optionNotes(run) + r.trouble.notes(run)
+	e.Reason += r.pausedChildNote(run) + r.unreceivedNote(run) + signalNotes(run) + optionNotes(run) + r.restartNote(run) + r.trouble.notes(run)
 	if reason := moveReason(run); reason != "" {
 		e.Reason += "; " + reason
 	}

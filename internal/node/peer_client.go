@@ -101,10 +101,23 @@ func (p *PeerClient) startConditions(ctx context.Context, r *store.Run) (all []d
 // leader. Errors: those of requestLeader.
 func (p *PeerClient) Demand(ctx context.Context) (map[string]dispatch.ReadyRunStats, error) {
 	if p.replica.Raft().Leading() {
-		return p.dispatch.Demand(), nil
+		return leaderDemand(p.dispatch, p.replica), nil
 	}
 	res, _, err := p.requestLeader(ctx, peerRequest{Ready: true, Demand: true})
 	return res.Ready, err
+}
+
+// leaderDemand is [dispatch.Dispatcher.Demand], except that Oldest includes the runs behind an
+// ordered key. Alerts must not use it, because such a wait is often intended.
+func leaderDemand(d *dispatch.Dispatcher, r *replica.Replica) map[string]dispatch.ReadyRunStats {
+	demand := d.Demand()
+	for queue, wait := range d.WaitsBehindKeys(r.View) {
+		if stats, listed := demand[queue]; listed {
+			stats.Oldest = max(stats.Oldest, wait)
+			demand[queue] = stats
+		}
+	}
+	return demand
 }
 
 // Backlog describes why due runs wait. The result is empty if there is no leader. A leader

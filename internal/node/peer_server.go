@@ -153,7 +153,7 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 	case req.Backlog != nil:
 		res.Backlog = p.dispatch.Backlog(*req.Backlog)
 	case req.Demand:
-		res.Ready = p.dispatch.Demand()
+		res.Ready = leaderDemand(p.dispatch, p.replica)
 	case req.Ready:
 		res.Ready = p.dispatch.Ready()
 	}

@@ -93,12 +93,13 @@ func (d *diagnosticsCollector) queueGauges() []telemetry.QueueGauge {
 		return nil
 	}
 	ready := d.dispatch.Waits(dispatch.BacklogQuery{})
+	behindKeys := d.dispatch.WaitsBehindKeys(d.replica.View)
 	upcoming := d.upcoming.forGauges()
 	gauges := make([]telemetry.QueueGauge, 0, len(ready))
 	for q := range cluster.Walk(d.replica.Raft(), (*store.State).AllQueues) {
 		r, soon := ready[q.Name], upcoming[q.Name]
 		gauges = append(gauges, telemetry.QueueGauge{
-			Queue: q.Name, Scheduled: max(q.Waiting-r.Runs, 0), Ready: r.Runs, Running: q.Leased, OldestAge: r.First.Wait,
+			Queue: q.Name, Scheduled: max(q.Waiting-r.Runs, 0), Ready: r.Runs, Running: q.Leased, OldestAge: r.First.Wait, BehindKeyAge: behindKeys[q.Name],
 			UpcomingRuns: soon.Runs, UpcomingPeak: soon.Peak, UpcomingWork: soon.Total,
 		})
 		addHolds(&gauges[len(gauges)-1], &q)

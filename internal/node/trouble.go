@@ -55,6 +55,7 @@ func (d *troubleDetector) find(ctx context.Context) []health.Problem {
 		health.Summarize(d.checkStarvation(&found.waiting), health.MoreStarvedSchedules),
 		d.runs.withOutdatedOptions(ctx, health.Summarize(d.describeTasks(ctx, found.stepTasks), health.MoreFailingTasks)),
 		health.Summarize(d.checkWorkflows(), health.MoreOversizedWorkflows),
+		health.Summarize(d.checkRestarts(), health.MoreRestartingTasks),
 	)
 }
 

@@ -7,6 +7,7 @@
 //
 //	name                                kind       unit       attributes      meaning
 //	escapement.runs.enqueued            counter    {run}      task            runs added, by a call or by a schedule
+//	escapement.enqueues.rejected        counter    {call}     task, reason    calls to enqueue that this process rejected
 //	escapement.runs.started             counter    {run}      task            attempts whose handler was started
 //	escapement.runs.finished            counter    {run}      task, state     runs that reached a final state
 //	escapement.run.wait                 histogram  s          task            from a run's due time to its lease; from the leader
@@ -28,6 +29,7 @@
 //	escapement.leader.changes           counter    {change}                   times this process won or lost leadership
 //	escapement.queue.depth              updown     {run}      queue, state    unfinished runs of a queue; from the leader
 //	escapement.queue.oldest_age         gauge      s          queue           wait of a queue's oldest ready run; from the leader
+//	escapement.queue.oldest_due_age     gauge      s          queue           the same, including runs behind an ordered key; from the leader
 //	escapement.queue.upcoming_runs      gauge      {run}      queue           runs due within five minutes; from the leader
 //	escapement.queue.upcoming_peak      gauge      {slot}     queue           additional slots to start them on time; from the leader
 //	escapement.queue.upcoming_work      gauge      s          queue           their estimated total duration; from the leader

@@ -17,7 +17,8 @@ type QueueGauge struct {
 	// Unfinished runs by state.
 	Scheduled, Ready, Assigned, Running int
 
-	OldestAge time.Duration // since the oldest ready run was due; 0 if none is ready
+	OldestAge    time.Duration // since the oldest ready run was due; 0 if none is ready
+	BehindKeyAge time.Duration // likewise for the runs that wait behind an ordered key
 
 	// The runs that become due soon, their concurrency and their total duration.
 	UpcomingRuns, UpcomingPeak int
@@ -127,6 +128,7 @@ func (m *metricRegistry) reportCounters(_ context.Context, o metric.Observer) er
 	for _, s := range m.duplicates.all() {
 		s.report(o, m.outboxDuplicates)
 	}
+	m.reportRejections(o)
 	m.leases.report(o, m.leaseEnds)
 	m.ticks.report(o, m.tickRows)
 	m.flushErrors.report(o, m.failedFlushes)
@@ -161,6 +163,7 @@ func (m *metricRegistry) reportGauges(_ context.Context, o metric.Observer) erro
 		overflow.Assigned += q.Assigned
 		overflow.Running += q.Running
 		overflow.OldestAge = max(overflow.OldestAge, q.OldestAge)
+		overflow.BehindKeyAge = max(overflow.BehindKeyAge, q.BehindKeyAge)
 		overflow.UpcomingRuns += q.UpcomingRuns
 		overflow.UpcomingPeak += q.UpcomingPeak
 		overflow.UpcomingWork += q.UpcomingWork
@@ -195,6 +198,7 @@ func (m *metricRegistry) reportQueue(o metric.Observer, s *queueMetricAttributes
 		o.ObserveInt64(m.queueDepth, int64(n), s.depth[state]...)
 	}
 	o.ObserveFloat64(m.queueOldestAge, max(q.OldestAge, 0).Seconds(), s.age...)
+	o.ObserveFloat64(m.oldestDueAge, max(q.OldestAge, q.BehindKeyAge, 0).Seconds(), s.age...)
 	o.ObserveFloat64(m.upcomingRuns, float64(q.UpcomingRuns), s.age...)
 	o.ObserveFloat64(m.upcomingPeak, float64(q.UpcomingPeak), s.age...)
 	o.ObserveFloat64(m.upcomingWork, q.UpcomingWork.Seconds(), s.age...)

@@ -11,12 +11,13 @@ type instruments struct {
 	enqueued, started, finished, attempts metric.Int64ObservableCounter
 	leaseEnds, tickRows                   metric.Int64ObservableCounter
 	failedFlushes, leaderChanges          metric.Int64ObservableCounter
-	dispatcherRebuilds                    metric.Int64ObservableCounter
+	dispatcherRebuilds, rejected          metric.Int64ObservableCounter
 	outboxDuplicates, failedAttempts      metric.Int64ObservableCounter
 
 	leader         metric.Int64ObservableUpDownCounter
 	queueDepth     metric.Int64ObservableUpDownCounter
 	queueOldestAge metric.Float64ObservableGauge
+	oldestDueAge   metric.Float64ObservableGauge
 
 	upcomingRuns, upcomingPeak, upcomingWork metric.Float64ObservableGauge
 	queueHeld, heldKeys, overdueHolds        metric.Float64ObservableGauge
@@ -62,6 +63,7 @@ var (
 
 func (i *instruments) create(b *instrumentBuilder) error {
 	i.enqueued = b.counter("runs.enqueued", "{run}", "Runs enqueued by callers or schedules.")
+	i.rejected = b.counter("enqueues.rejected", "{call}", "Calls to enqueue runs that this process rejected, by reason.")
 	i.started = b.counter("runs.started", "{run}", "Attempts whose handler was started.")
 	i.finished = b.counter("runs.finished", "{run}", "Runs that reached a final state.")
 	i.attempts = b.counter("attempts.finished", "{attempt}", "Attempts that ended, by outcome.")
@@ -77,6 +79,7 @@ func (i *instruments) create(b *instrumentBuilder) error {
 	i.filesRejected = b.upDown("schedule_files.rejected", "{node}", "1 while this node rejects its schedule files or sources, else 0.")
 	i.queueDepth = b.upDown("queue.depth", "{run}", "Unfinished runs of a queue, by state.")
 	i.queueOldestAge = b.gauge("queue.oldest_age", "s", "How long a queue's oldest ready run has been waiting.")
+	i.oldestDueAge = b.gauge("queue.oldest_due_age", "s", "How long a queue's oldest due run has been waiting, even behind an ordered key.")
 	i.upcomingRuns = b.gauge("queue.upcoming_runs", "{run}", "Runs that become due within five minutes.")
 	i.upcomingPeak = b.gauge("queue.upcoming_peak", "{slot}", "Additional slots with which the upcoming runs start on time.")
 	i.upcomingWork = b.gauge("queue.upcoming_work", "s", "Estimated total duration of the upcoming runs.")

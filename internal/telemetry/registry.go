@@ -26,7 +26,8 @@ type measurements struct {
 	leases *countersByEnumValue[store.Outcome]
 	ticks  *countersByEnumValue[store.TickOutcome]
 
-	duplicates        *boundedLabelMap[*metricSeries] // outbox rows, by task
+	rejections        *boundedLabelMap[*countersByEnumValue[Rejection]] // enqueues, by task
+	duplicates        *boundedLabelMap[*metricSeries]                   // outbox rows, by task
 	flushErrors       *metricSeries
 	leaderChangeCount *metricSeries
 	rebuildCount      *metricSeries
@@ -69,6 +70,7 @@ func newMeasurements() *measurements {
 		leases:            newEnumLabeledCounters[store.Outcome](numOutcomeSeries, "outcome"),
 		ticks:             newEnumLabeledCounters[store.TickOutcome](numTickSeries, "outcome"),
 		duplicates:        newBoundedLabelMap(maxLabelValues, func(task string) *metricSeries { return newSeries(attribute.String("task", task)) }),
+		rejections:        newBoundedLabelMap(maxLabelValues, newRejectionCounters),
 		flushErrors:       newSeries(),
 		leaderChangeCount: newSeries(),
 		rebuildCount:      newSeries(),

@@ -8,6 +8,9 @@ import (
 	"fmt"
 	"iter"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/inputlimit"
 	"github.com/escapement-go/scheduler/internal/node"
@@ -29,22 +32,42 @@ type runsServer struct {
 const traceparent = "traceparent"
 
 func (r runsServer) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.EnqueueResponse, error) {
+	ctx, request := r.node.Runs.BeginEnqueue(ctx)
+	res, task, err := r.enqueue(ctx, q)
+	request.End(task, rejectionOf(err))
+	return res, statusOf(err)
+}
+
+// rejectionOf extends [node.RejectionOf] to the errors of authentication and authorization.
+func rejectionOf(err error) telemetry.Rejection {
+	switch status.Code(err) {
+	case codes.Unauthenticated: // as in the HTTP API, it is not an enqueue yet
+		return telemetry.NotRejected
+	case codes.PermissionDenied:
+		return telemetry.RejectedDenied
+	default:
+		return node.RejectionOf(err)
+	}
+}
+
+// enqueue also returns the task of the first run, if it got that far.
+func (r runsServer) enqueue(ctx context.Context, q *pb.EnqueueRequest) (_ *pb.EnqueueResponse, task string, _ error) {
 	if err := r.checkConn(ctx); err != nil { // MaxPayload is unknown until the node starts
-		return nil, statusOf(err)
+		return nil, "", err
 	}
 	if err := inputlimit.CheckBatch("runs", len(q.Runs)); err != nil {
-		return nil, statusOf(err)
+		return nil, "", err
 	}
 	if len(q.Runs) > 0 {
 		res, err := r.enqueueNamed(ctx, q)
-		return res, statusOf(err)
+		return res, q.Runs[0].GetTask(), err
 	}
 	calls, tasks, err := readCalls(q.Calls, r.node.RemoteWorkers.MaxPayload())
-	if err == nil {
-		err = r.admit(ctx, "", tasks...)
-	}
 	if err != nil {
-		return nil, statusOf(err)
+		return nil, "", err
+	}
+	if err := r.admit(ctx, "", tasks...); err != nil {
+		return nil, tasks[0], err
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
@@ -56,7 +79,7 @@ func (r runsServer) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.Enqu
 	}
 	res, err := r.node.Runs.Submit(ctx, tasks[0], calls)
 	if err != nil {
-		return nil, statusOf(err)
+		return nil, tasks[0], err
 	}
 
 	out := new(pb.EnqueueResponse)
@@ -65,7 +88,7 @@ func (r runsServer) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.Enqu
 			out.Existing = append(out.Existing, &pb.ExistingRun{Call: uint32(i), Run: id[:], Merged: merged})
 		}
 	}
-	return out, nil
+	return out, tasks[0], nil
 }
 
 // readCalls decodes and validates an enqueue command before it enters the Raft log.

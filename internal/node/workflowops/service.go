@@ -16,6 +16,7 @@ type Runner interface {
 	PrepareStart(ctx context.Context, task string, e *store.Enqueue) (*store.Enqueue, error)
 	Await(ctx context.Context, id store.RunID) (*store.Run, error)
 	AwaitUntil(ctx context.Context, id store.RunID, stop <-chan time.Time) (*store.Run, error)
+	NoteRejection(ctx context.Context, task string, err error)
 	NoteRetry(ctx context.Context, run *store.Run)
 }
 

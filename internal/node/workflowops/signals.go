@@ -183,6 +183,9 @@ func (r *Service) SignalOrStart(ctx context.Context, task string, e *store.Enque
 			if err = r.runner.Enqueue(ctx, task, &start); errors.Is(err, store.ErrConflict) {
 				continue // another caller was faster
 			}
+			if err != nil {
+				r.runner.NoteRejection(ctx, task, err)
+			}
 			return start.Runs[0].ID, err
 		}
 		if err != nil {
