@@ -149,6 +149,7 @@ func TestMetrics(t *testing.T) {
 func touchAll(tel *telemetry.Telemetry) {
 	touchCounters(tel)
 	tel.OutboxDuplicate("mail")
+	tel.EnqueueRejected("mail", telemetry.RejectedOverloaded)
 	tel.Leased("mail", time.Second)
 	tel.Reported(time.Millisecond)
 	tel.ObserveStatus(func() telemetry.NodeStatusMeasurements {

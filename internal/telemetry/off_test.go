@@ -30,6 +30,7 @@ func noQueues() []telemetry.QueueGauge { return nil }
 // metricCalls are the calls made for every run or commit.
 var metricCalls = []call{
 	{"Enqueued", func(_ context.Context, t *telemetry.Telemetry) { t.Enqueued("mail", 1) }},
+	{"EnqueueRejected", func(_ context.Context, t *telemetry.Telemetry) { t.EnqueueRejected("mail", telemetry.RejectedInvalid) }},
 	{"OutboxDuplicate", func(_ context.Context, t *telemetry.Telemetry) { t.OutboxDuplicate("mail") }},
 	{"Leased", func(_ context.Context, t *telemetry.Telemetry) { t.Leased("mail", time.Millisecond) }},
 	{"Reported", func(_ context.Context, t *telemetry.Telemetry) { t.Reported(time.Millisecond) }},
