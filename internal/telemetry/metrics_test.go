@@ -232,7 +232,7 @@ func attributes(t *testing.T, m metricdata.Metrics) string {
 		}
 	}
 	var in []string
-	for _, key := range []string{"task", "queue", "state", "outcome", "node", "destination", "listener", "schedule"} {
+	for _, key := range []string{"task", "queue", "state", "outcome", "node", "destination", "listener", "schedule", "reason"} {
 		if keys[key] {
 			in = append(in, key)
 			delete(keys, key)
