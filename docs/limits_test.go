@@ -117,15 +117,9 @@ func Example_limits() {
 
 func _(ctx context.Context, s *scheduler.Scheduler) (_ []scheduler.Option, err error) {
 	deployments := scheduler.WithQueue("deployments", scheduler.Queue{MaxActive: 5, KeyMaxActive: 1})
-	webhooks := scheduler.WithQueue("webhooks", scheduler.Queue{KeyBreaker: scheduler.Breaker{Min: 5, Within: 10 * time.Minute}})
 	tokens := scheduler.WithQueue("llm", scheduler.Queue{Rate: scheduler.Rate{N: 90_000, Per: time.Minute, Burst: 20_000}})
 	_, err = Sync.Enqueue(ctx, s, "a/b", scheduler.InQueue("llm"), scheduler.Cost(4000))
-	return []scheduler.Option{deployments, webhooks, tokens}, err
-}
-
-func _() (scheduler.Option, scheduler.RunOption) {
-	queue := scheduler.WithQueue("partner", scheduler.Queue{Breaker: scheduler.Breaker{Share: 0.8, Min: 20, Within: time.Minute}})
-	return queue, scheduler.InQueue("partner")
+	return []scheduler.Option{deployments, tokens}, err
 }
 
 func Example_updateTenant() {

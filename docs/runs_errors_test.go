@@ -20,8 +20,8 @@ func outcomeOf(response *http.Response) error {
 		return scheduler.Snooze(time.Minute)
 	case http.StatusNotFound: // fail without a retry
 		return scheduler.Permanent(errors.New("no such report"))
-	case http.StatusTooManyRequests: // retry after this delay instead of the backoff
-		return scheduler.RetryAfter(errors.New("rate limited"), time.Hour)
+	case http.StatusLocked: // retry this run after a delay instead of the backoff
+		return scheduler.RetryAfter(errors.New("the report is being rebuilt"), time.Hour)
 	default:
 		return errors.New(response.Status)
 	}
@@ -37,7 +37,7 @@ func TestOutcomeOf_ControlsRetries(t *testing.T) {
 		{http.StatusOK, true, 0},
 		{http.StatusAccepted, false, 0},
 		{http.StatusNotFound, true, 1},
-		{http.StatusTooManyRequests, false, 1},
+		{http.StatusLocked, false, 1},
 		{http.StatusBadGateway, true, 3},
 	} {
 		t.Run(http.StatusText(c.status), func(t *testing.T) {

@@ -124,7 +124,6 @@ var _ = []scheduler.Option{
 }
 
 var _ = []scheduler.Option{
-	scheduler.WithQueue("sms", scheduler.Queue{KeyRate: scheduler.Rate{N: 10, Per: time.Minute}}),
 }
 
 // placement.md

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -61,4 +62,40 @@ func TestDeliver_KeepsOrderThroughOutage(t *testing.T) {
 			t.Errorf("delivered %q, want %q", got, want)
 		}
 	}, append(opts, scheduler.WithEdition(2027), apitest.ProductionRetention)...)
+}
+
+func TestLongDeliver_ContainsHangingEndpoint(t *testing.T) {
+	var hung, delivered atomic.Int32
+	var recovered atomic.Bool
+	deliver := func(ctx context.Context, hook Webhook) error {
+		if hook.Customer == "acme" && !recovered.Load() {
+			hung.Add(1)
+			<-ctx.Done()
+			return context.Cause(ctx)
+		}
+		delivered.Add(1)
+		return nil
+	}
+	opts := []scheduler.Option{
+		scheduler.WithFunc(Deliver, deliver),
+		scheduler.WithQueue("webhooks", scheduler.Queue{KeyLimit: 2, KeyBreaker: scheduler.Breaker{Min: 5, Within: 10 * time.Minute}}),
+	}
+
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		for _, customer := range []string{"acme", "zeta"} {
+			for range 50 {
+				apitest.NoError(t, apitest.ErrOf(Deliver.Enqueue(t.Context(), s, Webhook{Customer: customer}, scheduler.Key(customer))))
+			}
+		}
+		s.Advance(time.Second)
+		apitest.WantEqual(t, "deliveries beside the hanging endpoint", delivered.Load(), 50)
+
+		s.Advance(time.Hour)
+		if n := hung.Load(); n > 25 {
+			t.Errorf("the hanging endpoint got %d requests in an hour, want at most 25", n)
+		}
+		recovered.Store(true)
+		s.Advance(15 * time.Minute)
+		apitest.WantEqual(t, "deliveries after the recovery", delivered.Load(), 100)
+	}, append(opts, scheduler.WithEdition(2027), scheduler.WithConcurrency(8), apitest.ProductionRetention, apitest.Quiet)...)
 }
