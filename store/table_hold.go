@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/format"
@@ -83,7 +84,7 @@ func (t *queueTable) followReport(r *Run, rep *Report) holdEffect {
 func (t *queueTable) nextHold(s Shut, r *Run, rep *Report, refused bool) Shut {
 	switch {
 	case refused:
-		return s.afterRefusal(rep.Delay, t.meta.Elapsed, t.meta.Fence)
+		return s.afterRefusal(cmp.Or(rep.ServerDelay, rep.Delay), t.meta.Elapsed, t.meta.Fence) // not the run's backoff
 	case s.Pause == 0 || r.Fence <= s.Fence: // it started before the last refusal
 	case rep.Outcome == OutcomeSucceeded:
 		return Shut{}

@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/escapement-go/scheduler/store"
@@ -38,7 +39,7 @@ func (lim *rateAndConcurrencyLimiter) anticipateHold(l *leaseState, rep *store.R
 	default:
 		return false
 	}
-	wait := min(rep.Delay, firstPause) // enough for the entry to be applied
+	wait := min(cmp.Or(rep.ServerDelay, rep.Delay), firstPause) // enough for the entry to be applied
 	state.Until, state.Pause = max(state.Until, lim.elapsed+wait), wait
 	return true
 }

@@ -268,6 +268,7 @@ func (w workersServer) check(r *store.Report) error {
 	}
 
 	r.Error, r.Delay, r.Backoff = worker.CutError(r.Error), max(r.Delay, 0), 0
+	r.ServerDelay = min(max(r.ServerDelay, 0), r.Delay)
 	return nil
 }
 
