@@ -168,7 +168,7 @@ func touchAll(tel *telemetry.Telemetry) {
 		return telemetry.WorkerGauge{Slots: 2, Used: 1, Unreported: 1, Remote: true}
 	})
 	tel.ObserveQueues(func() []telemetry.QueueGauge {
-		return []telemetry.QueueGauge{{Queue: "default", Ready: 1, OldestAge: time.Second}}
+		return []telemetry.QueueGauge{{Queue: "default", Ready: 1, OldestAge: time.Second, MayHold: true}}
 	})
 }
 
