@@ -36,14 +36,15 @@ func WithSchedule(id string, trigger Trigger, call Call, opts ...ScheduleOption)
 // several hours; see [Retry].
 func WithCron(name, expr string, f func(ctx context.Context) error, opts ...ScheduleOption) Option {
 	return declaration(func(c *schedulerConfig) {
-		job := NewJob[None](name)
+		ofTask, ofSchedule := splitObjectives(opts)
+		job := NewJob[None](name, ofTask...)
 		var work func(context.Context, None) error
 		if f != nil {
 			work = func(ctx context.Context, _ None) error { return f(ctx) }
 		}
 		c.cronTasks[name] = true // its ticks have a default timeout
 		WithFunc(job, work).applyScheduler(c)
-		WithSchedule(name, Cron(expr), job.With(None{}), opts...).applyScheduler(c)
+		WithSchedule(name, Cron(expr), job.With(None{}), ofSchedule...).applyScheduler(c)
 	})
 }
 

@@ -49,6 +49,9 @@ type runSettings struct {
 
 	ofTask bool // they derive from [NewTask], not from a stored run or registered defaults
 
+	objective *store.Objective // immutable; may be nil
+	declaring bool             // the options being applied are those of a task
+
 	overrides []RunOption // applied after the task's; see [Call.origin]
 	removed   []string    // resources, as entries of a [runspec.Origin]
 
@@ -91,10 +94,17 @@ func (s *runSettings) apply(opts []RunOption) {
 	}
 }
 
+// declare applies the options of a task.
+func (s *runSettings) declare(opts []RunOption) {
+	s.declaring = true
+	s.apply(opts)
+	s.declaring = false
+}
+
 // parsedOptions returns an option that applies options in their text form.
 func parsedOptions(values runspec.OptionValues) RunOption {
 	return runOption(func(s *runSettings) {
-		current := runspec.RunTemplate{Spec: &s.spec, Meta: s.meta, Unique: s.unique, DebounceMaxDelay: int64(s.debounceMax)}
+		current := runspec.RunTemplate{Spec: &s.spec, Meta: s.meta, Unique: s.unique, DebounceMaxDelay: int64(s.debounceMax), Objective: s.objective}
 		if s.debounce != nil {
 			current.DebounceKey, current.DebounceDelay = s.debounce.Key, s.debounce.Delay
 		}
@@ -117,7 +127,7 @@ func parsedOptions(values runspec.OptionValues) RunOption {
 
 func (s *runSettings) setTemplate(t runspec.RunTemplate) {
 	s.spec, s.meta = *t.Spec, t.Meta
-	s.unique = t.Unique
+	s.unique, s.objective = t.Unique, t.Objective
 	s.debounceMax = time.Duration(t.DebounceMaxDelay)
 	if t.DebounceKey != "" {
 		s.debounce = &store.Debounce{Key: t.DebounceKey, Delay: t.DebounceDelay}

@@ -51,7 +51,8 @@ func newTaskSettings(name string, in, out reflect.Type, defaults []RunOption) *r
 	base := newSettings(strings.Clone(name))
 	base.check(checkJSON("input", in))
 	base.check(checkJSON("result", out))
-	if base.apply(defaults); len(defaults) == 0 {
+	base.declare(defaults)
+	if !slices.ContainsFunc(defaults, configuresRuns) {
 		base.own = store.Inherits
 	}
 	base.own &^= store.OwnAttempts // AtMostOnce overrides a default, and conflicts only with a call's attempts
@@ -428,7 +429,7 @@ func hostDefaults(ctx context.Context, task string) *store.TaskDefaults {
 
 // asDefaults converts the settings of a task to the form in which they are registered.
 func (s *runSettings) asDefaults() *store.TaskDefaults {
-	d := &store.TaskDefaults{Task: s.spec.Task, Meta: s.meta, Unique: s.unique, ChosenAttempts: s.chosenAttempts()}
+	d := &store.TaskDefaults{Task: s.spec.Task, Meta: s.meta, Unique: s.unique, ChosenAttempts: s.chosenAttempts(), Objective: s.objective}
 	if builtIn := runspec.Default(d.Task); !bytes.Equal(s.spec.Encode(), builtIn.Encode()) {
 		d.Spec = s.spec.Copy()
 	}
@@ -476,6 +477,6 @@ func withRawInput(c Call, input []byte) Call {
 // defaultsOf returns the defaults of a task that is declared with opts.
 func defaultsOf(name string, opts []RunOption) (*store.TaskDefaults, error) {
 	s := newSettings(name)
-	s.apply(opts)
+	s.declare(opts)
 	return s.asDefaults(), s.err
 }

@@ -17,9 +17,10 @@ type alertRuleInput struct {
 	next   []NextTick
 	queues []Queue // the rows of Input.Queues
 
-	reader     *queueReader
-	allWaiting []string // every waiting queue, longest wait first; nil if brief, or if queues has them all
-	brief      bool     // see [alertsQuery]
+	reader      *queueReader
+	alertReader *queueReader // see readerForAlerts
+	allWaiting  []string     // every waiting queue, longest wait first; nil if brief, or if queues has them all
+	brief       bool         // see [alertsQuery]
 }
 
 // evaluate returns the alerts to display.

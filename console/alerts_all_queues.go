@@ -22,7 +22,18 @@ func (h *overviewHTTPHandler) forEachWaitingQueue(q *apiRequest, in *alertRuleIn
 
 	var alert alerting.Alert
 	return in.reader.forEach(in.allWaiting, func(row *Queue) error {
-		switch queue := row.finding(); {
+		queue := row.finding()
+		if in.alertReader != in.reader && !evaluated[row.Name] {
+			err := in.alertReader.forEach([]string{row.Name}, func(own *Queue) error {
+				queue = own.finding()
+				return nil
+			})
+			if err != nil {
+				return err
+			}
+		}
+
+		switch {
 		case row.Oldest == nil:
 		case evaluated[row.Name] || !in.RaisesQueueAlert(&queue):
 			visit(row, nil)

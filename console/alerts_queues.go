@@ -3,6 +3,7 @@ package console
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/alerting"
@@ -21,8 +22,12 @@ func (h *overviewHTTPHandler) loadQueues(q *apiRequest, in *alertRuleInput) erro
 			return err
 		}
 	}
-	in.reader, in.Backlog, in.StartedQueues = reader, reader.waiting.backlog, reader.started
-	for _, r := range reader.waiting.unschedulable {
+	in.reader, in.Objectives = reader, internals.Node(h.sched).Objectives.Active()
+	if in.alertReader, err = readerForAlerts(in); err != nil {
+		return err
+	}
+	in.Backlog, in.StartedQueues = in.alertReader.waiting.backlog, in.alertReader.started
+	for _, r := range in.alertReader.waiting.unschedulable {
 		in.Unschedulable = append(in.Unschedulable, *r)
 	}
 
@@ -44,12 +49,36 @@ func (h *overviewHTTPHandler) loadQueues(q *apiRequest, in *alertRuleInput) erro
 		names = append(names, queue.name)
 	}
 	slices.Sort(names)
-	in.queues, err = reader.collect(slices.Compact(names))
-	in.Queues = make([]alerting.Queue, len(in.queues))
-	for i := range in.queues {
-		in.Queues[i] = in.queues[i].finding()
+	names = slices.Compact(names)
+	in.queues, err = reader.collect(names)
+	rows := in.queues
+	if err == nil && in.alertReader != reader {
+		rows, err = in.alertReader.collect(names)
+	}
+	in.Queues = make([]alerting.Queue, len(rows))
+	for i := range rows {
+		in.Queues[i] = rows[i].finding()
 	}
 	return err
+}
+
+// readerForAlerts returns a reader that omits the runs whose delays an objective judges, so that
+// they neither raise a queue's alert nor hide the backlog of other tasks. That is in.reader if no
+// run has waited long enough to matter.
+func readerForAlerts(in *alertRuleInput) (*queueReader, error) {
+	except, longest := in.Objectives.WithDeadline(), time.Duration(0)
+	for _, queue := range in.reader.waiting.backlog.Queues {
+		longest = max(longest, queue.First.Wait)
+	}
+	if len(except) == 0 || longest < alerting.BacklogAge/2 { // the backlog may be cached
+		return in.reader, nil
+	}
+
+	reader, err := in.reader.without(except)
+	if err == nil && !in.brief {
+		err = reader.loadAllWaiting()
+	}
+	return reader, err
 }
 
 // loadBlockers sets in.Blockers. It reads at most one run for each queue that raises an alert.

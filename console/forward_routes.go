@@ -9,7 +9,7 @@ var forwardedRoutes = []string{
 	"GET meta", "GET openapi.json", "GET events", "GET journal", "GET overview", "GET pulse",
 	"GET audit", "GET settings", "GET health", "GET status", "GET nodes", "GET demand",
 
-	"GET runs", "GET runs/find", "GET runs/tally", "GET runs/preview", "GET causes", "GET tasks", "GET tasks/{name}/command",
+	"GET runs", "GET runs/find", "GET runs/tally", "GET runs/preview", "GET causes", "GET tasks", "GET objectives", "GET tasks/{name}/command",
 	"GET runs/{id}", "GET runs/{id}/explain", "GET runs/{id}/comparison", "GET runs/{id}/log", "GET runs/{id}/command", "GET runs/{id}/watch",
 	"GET runs/{id}/streams", "GET runs/{id}/streams/{name}", "GET runs/{id}/retry-plan", "GET workflows", "GET workflows/{name}/runs/{id}",
 	"POST runs", "POST runs/many", "POST runs/retry", "POST runs/cancel", "POST runs/change", "POST runs/{id}/change", "POST updates/{name}",

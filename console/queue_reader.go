@@ -24,6 +24,7 @@ type queueReader struct {
 	waiting waitingRuns
 	counts  countsByQueue
 	started map[string]bool // queues with ready runs, whose oldest started before its row was built
+	except  []string        // the tasks that waiting omits
 }
 
 // waitingRuns describes the queues with the longest waits in a scope. Its runs have no inputs.
@@ -66,7 +67,7 @@ func (h *queueHTTPHandler) newReader(q *apiRequest) (_ *queueReader, err error) 
 
 	r, scope := &queueReader{h: h, q: q, started: make(map[string]bool)}, q.scope
 	r.waiting, err = cachedIfUnrestricted(q, &h.longestWaits, shortTTL, func(ctx context.Context) (waitingRuns, error) {
-		return h.loadWaiting(ctx, scope, maxListedQueues)
+		return h.loadWaiting(ctx, scope, maxListedQueues, nil)
 	})
 	if err := q.allowPartial(err); err != nil {
 		return nil, err
@@ -81,11 +82,18 @@ func (r *queueReader) loadAllWaiting() error {
 		return nil
 	}
 	const noLimit = math.MaxInt32 / 2 // with 0, no alert would name what holds the slots
-	all, err := r.h.loadWaiting(scheduler.Relaxed(r.q.ctx()), r.q.scope, noLimit)
+	all, err := r.h.loadWaiting(scheduler.Relaxed(r.q.ctx()), r.q.scope, noLimit, r.except)
 	if err == nil {
 		r.waiting = all
 	}
 	return r.q.allowPartial(err)
+}
+
+// without returns a reader whose oldest runs and gates omit the given tasks.
+func (r *queueReader) without(tasks []string) (_ *queueReader, err error) {
+	other := &queueReader{h: r.h, q: r.q, counts: r.counts, started: make(map[string]bool), except: tasks}
+	other.waiting, err = r.h.loadWaiting(scheduler.Relaxed(r.q.ctx()), r.q.scope, maxListedQueues, tasks)
+	return other, r.q.allowPartial(err)
 }
 
 func awaitReadable(ctx context.Context, sched *scheduler.Scheduler) error {
@@ -99,8 +107,8 @@ func statsOf(sched *scheduler.Scheduler, queues, tenants []string) scheduler.Sta
 }
 
 // loadWaiting queries the leader. The result is empty if there is none.
-func (h *queueHTTPHandler) loadWaiting(ctx context.Context, scope Scope, limit int) (w waitingRuns, err error) {
-	w.backlog, err = h.queryBacklog(ctx, dispatch.BacklogQuery{Tenants: scope.Tenants, Queues: scope.Queues, Limit: limit})
+func (h *queueHTTPHandler) loadWaiting(ctx context.Context, scope Scope, limit int, except []string) (w waitingRuns, err error) {
+	w.backlog, err = h.queryBacklog(ctx, dispatch.BacklogQuery{Tenants: scope.Tenants, Queues: scope.Queues, Limit: limit, Except: except})
 	if err != nil {
 		return w, err
 	}
@@ -149,7 +157,7 @@ func (h *queueHTTPHandler) countStates(ctx context.Context, scope Scope) (counts
 	}
 	n, size := internals.Node(h.sched), 0
 	if scope.unrestricted() {
-		n.Replica.View(func(st *store.State) { size = storeops.Table.PendingVariety(st).Queues })
+		n.Replica.View(func(st *store.State) { size = storeops.Table.PendingVariety(st).Total().Queues })
 	}
 	counts := make(countsByQueue, size)
 	err := n.Runs.CountInto(ctx, internals.Query(h.sched, &f), store.ByQueue|store.ByState|store.ByCause, counts)
@@ -206,7 +214,7 @@ func (r *queueReader) queryOmitted(names []string) (dispatch.Backlog, error) {
 	if len(names) == 0 {
 		return dispatch.Backlog{}, nil
 	}
-	return r.h.queryBacklog(r.q.ctx(), dispatch.BacklogQuery{Tenants: r.q.scope.Tenants, Queues: names})
+	return r.h.queryBacklog(r.q.ctx(), dispatch.BacklogQuery{Tenants: r.q.scope.Tenants, Queues: names, Except: r.except})
 }
 
 func (r *queueReader) row(stats scheduler.QueueStats, backlog dispatch.QueueBacklog, oldest *scheduler.Run) *Queue {

@@ -88,6 +88,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("DELETE operations/{id}", Bulk, "Stop a bulk operation without reverting its changes.", h.runner.stop),
 
 		newRoute("GET tasks", Read, "List tasks with their recent run counts and durations.", h.reports.tasks),
+		newRoute("GET objectives", Read, "List the objectives of tasks, and their states.", h.reports.objectives),
 		newRoute("GET tasks/{name}/command", ReadInput, "Get a task's command, if it is from a commands file.", h.runs.taskCommand),
 		newRoute("PUT tasks/{name}/canary", ChangeCluster, "Route a share of a task's runs to the workers of a new version.", h.cluster.setCanary),
 		newRoute("DELETE tasks/{name}/canary", ChangeCluster, "End a task's canary, so that workers of every version receive its runs.", h.cluster.endCanary),

@@ -34,7 +34,9 @@ func TestRunOptions_MatchTable(t *testing.T) {
 		if f.Check(runspec.OnTask) != nil {
 			meaning += " Not for tasks."
 		}
-		if f.Check(runspec.OnSchedule) != nil {
+		if f.Check(runspec.OnRun) != nil {
+			meaning += " Only for tasks."
+		} else if f.Check(runspec.OnSchedule) != nil {
 			meaning += " Not for schedules."
 		}
 		fmt.Fprintf(&rows, "\n| `%s` | `%s` | %s |", f.Name, strings.Trim(string(example), `"`), meaning)

@@ -40,11 +40,13 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 	}
 
 	s.storeTakeovers()
+	s.followObjectives()
 	s.scheduleHandler.followTaskChanges()
 
 	results := make([]Result, len(b.Commands))
 	for i := range b.Commands {
 		results[i] = s.applyOnce(&b.Commands[i])
+		s.followObjectives()
 		s.scheduleHandler.followTaskChanges()
 		s.finalizer.propagate()
 		s.attempts.resumeHandlers()

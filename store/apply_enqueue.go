@@ -285,6 +285,9 @@ func (r *Run) beginRetry(now int64) {
 	r.State, r.Clock, r.Due = Scheduled, Elapsed, now
 	r.Finished, r.Index, r.Failures, r.Crashes, r.Asked = 0, 0, 0, 0, false
 	r.More.Revived++
+	if !r.More.Missed { // it counts as a new run
+		r.More.FirstDue = 0
+	}
 	r.More.Quarantine, r.More.Merged = nil, nil
 	r.More.Site = r.HubSource()
 	r.More.Unread, r.More.Failing, r.More.Holds, r.More.TimedOut = 0, 0, 0, false

@@ -57,6 +57,7 @@ func (s *State) deleteRuns(c *DeleteRuns) Result {
 		}
 	}
 	s.addSiteDeletions(c.AtSites)
+	s.runTable.objectives.forget(c.Runs)
 	if len(signaled) > 0 {
 		s.audit.redact(signaled)
 	}

@@ -232,6 +232,7 @@ func (f *runFinalizer) finalize(r, n *Run, outcome Outcome, at int64) {
 	f.noteUnawaited(n)
 	f.history.chains.forget(n.ID)
 	next := f.buildSuccessor(n)
+	f.runs.objectives.finish(r, n)
 	seg := f.history.addRun(n, f.runs.retentionOf(n))
 	for _, table := range f.history.unsettled {
 		table.finished(n, seg)

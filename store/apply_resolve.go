@@ -44,6 +44,7 @@ func (f *runFinalizer) resolve(c *Resolve, by *Author) Result {
 	}
 
 	f.uniques.outcomes.resolve(old)
+	f.runs.objectives.resolve(old)
 	f.dismissKeptNotice(n.ID)
 	f.replaceRow(&c.Run, &n)
 	f.emit(Event{Kind: EventSteps, Run: &n})

@@ -101,6 +101,7 @@ func (s *State) addCopy(a *AcceptedRun) {
 		Due: s.after(a.New.Due), Created: s.meta.Wall, More: a.New.cloneMore(),
 	}
 	r.More.Site = new(a.Source)
+	r.More.FirstDue, r.More.Missed = 0, false // the hub has its own clock and objective
 	s.setCopyDeadlines(r.More, a)
 	s.runTable.publish(nil, r, EventEnqueued)
 	s.meta.Named = s.meta.Index

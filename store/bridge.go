@@ -8,12 +8,12 @@ import (
 
 var _ = storebridge.Register(&storebridge.StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQuery, ScheduleRef]{
 	CheckRunChange: checkRunChange,
-	PendingVariety: func(s *State) storebridge.Variety { return s.queueTable.variety.Variety },
-	CrowdedHours:   crowdedHours,
+	PendingVariety: func(s *State) storebridge.PendingVariety { return varietyReader{s.queueTable} },
 	UnsettledRuns: func(s *State, kind storebridge.Unsettled, sample int) []storebridge.UnsettledGroup {
 		return s.unsettled[kind].summarize(sample)
 	},
-	Stopping: func(s *State) storebridge.StoppingHandlers[Run, Schedule] { return s.stopping },
+	Stopping:   func(s *State) storebridge.StoppingHandlers[Run, Schedule] { return s.stopping },
+	Objectives: func(s *State) storebridge.Objectives { return objectiveReader{s} },
 
 	MayLiftAttempts: (*Run).mayLiftAttempts,
 	HasStuckRuns:    hasStuckRuns,

@@ -147,6 +147,7 @@ func (s *State) correctLeap(p *LeapCorrection) {
 	s.uniqueKeyTable.correctLeap(c)
 	s.scheduleTable.correctLeap(c)
 	s.historySegmentTable.correctLeap(c)
+	s.runTable.objectives.correctLeap(c)
 }
 
 // correctRuns postpones the deadlines of the next batch of unfinished runs. They would
@@ -254,6 +255,10 @@ func (c *clockJumpAdjuster) adjustRun(r *Run, now int64, runs *runTable) *Run {
 		if expires != m.ExpireAt || unique != m.UniqueUntil || ends != m.EndBy {
 			n.More = r.cloneMore()
 			n.More.ExpireAt, n.More.UniqueUntil, n.More.EndBy = expires, unique, ends
+		}
+		if first := c.shiftPast(m.FirstDue); m.FirstDue != 0 && first != m.FirstDue && !m.Missed {
+			n.More = n.cloneMore()
+			n.More.FirstDue = first
 		}
 		c.shiftDebounce(&n, now)
 		c.shiftSteps(&n, runs)

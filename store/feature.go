@@ -159,6 +159,9 @@ var features = append([]versionGatedFeature{
 	{"describing nullable fields", format.NullableFields.Level(), func(c *Command) bool {
 		return c.Defaults.describesNullable() || c.Open != nil && c.Open.Defaults.describesNullable()
 	}},
+	{"declaring an objective", format.Objectives.Level(), func(c *Command) bool {
+		return c.Defaults.declaresObjectives() || c.Open != nil && c.Open.Defaults.declaresObjectives()
+	}},
 	{"recording the edition of a process", format.SessionEditions.Level(), func(c *Command) bool {
 		return c.Defaults.namesEdition() || c.Open != nil && c.Open.Defaults.namesEdition()
 	}},

@@ -236,6 +236,7 @@ func (s *State) TakeFlush() *Flush {
 	s.sessionTable.addToFlush(f)
 	s.historySegmentTable.addToFlush(f)
 	s.streams.addToFlush(f)
+	s.runTable.objectives.addToFlush(f)
 	s.runTable.recent.addToFlush(f)
 
 	s.queueTable.evictIdle()

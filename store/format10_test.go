@@ -23,6 +23,8 @@ func format10Records() map[string]record {
 	records["chosen-attempts-task"] = &store.TaskDefaults{Task: "t", ChosenAttempts: true}
 	records["lifted-attempts"] = &store.Spec{Task: "t", LiftedAttempts: true}
 	records["lifted-attempts-steps"] = &store.AddSteps{LiftAttempts: true}
+	records["objective-task"] = &store.TaskDefaults{Task: "t", Objective: &store.Objective{Within: 1, Tolerate: 0.5, Every: 2}}
+	records["objective-run"] = &store.RunMore{FirstDue: 1, Missed: true}
 
 	records["holding-queue"] = &store.Queue{
 		Name: "q", Breaker: store.Breaker{Min: 1, OnRetryAfter: true}, KeyBreaker: store.Breaker{Min: 1, MaxPause: 2},

@@ -186,6 +186,12 @@ type RunMore struct {
 	// [Reschedule] unless the run is a step. Level 9.
 	Overridden uint64 `msg:"ov,omitempty" json:",omitempty"`
 
+	// These are set only while the task has an [Objective]. FirstDue is the elapsed time at which
+	// the run was first due, once Run.Due no longer shows it. Missed means that the run has been
+	// counted as failed or expired, so a retry cannot miss again. Level 10.
+	FirstDue int64 `msg:"fd,omitempty" json:",omitempty"`
+	Missed   bool  `msg:"ms,omitempty" json:",omitempty"`
+
 	EndedWithParent bool `msg:"wp,omitempty"` // a step that was canceled only because its workflow ended; level 3
 
 	Effects  Effects             `msg:"ef,omitempty"` // of an at-most-once run; level 3

@@ -1250,8 +1250,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(51)
-	var zb0001Mask uint64 /* 51 bits */
+	zb0001Len := uint32(53)
+	var zb0001Mask uint64 /* 53 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1397,65 +1397,73 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x800000000
 	}
-	if z.EndedWithParent == false {
+	if z.FirstDue == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000
 	}
-	if z.Effects == 0 {
+	if z.Missed == false {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000
 	}
-	if z.Progress == nil {
+	if z.EndedWithParent == false {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000
 	}
-	if z.Typed == nil {
+	if z.Effects == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000000000
 	}
-	if z.Move == nil {
+	if z.Progress == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000000
 	}
-	if z.Site == nil {
+	if z.Typed == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000000
 	}
-	if z.Suspicion == nil {
+	if z.Move == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000000
 	}
-	if z.Quarantine == nil {
+	if z.Site == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000000000
 	}
-	if z.Resolution == nil {
+	if z.Suspicion == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000000
 	}
-	if z.LostFence == 0 {
+	if z.Quarantine == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000000000
 	}
-	if z.Lost == nil {
+	if z.Resolution == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000000000
 	}
-	if z.Kept == nil {
+	if z.LostFence == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x800000000000
 	}
-	if z.Attempts == nil {
+	if z.Lost == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000000
 	}
-	if z.Steps == nil {
+	if z.Kept == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000000
 	}
-	if z.Streams == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000000
+	}
+	if z.Steps == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8000000000000
+	}
+	if z.Streams == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10000000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1714,16 +1722,26 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendUint64(o, z.Overridden)
 		}
 		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
+			// string "fd"
+			o = append(o, 0xa2, 0x66, 0x64)
+			o = msgp.AppendInt64(o, z.FirstDue)
+		}
+		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
+			// string "ms"
+			o = append(o, 0xa2, 0x6d, 0x73)
+			o = msgp.AppendBool(o, z.Missed)
+		}
+		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
 			// string "wp"
 			o = append(o, 0xa2, 0x77, 0x70)
 			o = msgp.AppendBool(o, z.EndedWithParent)
 		}
-		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
 			// string "ef"
 			o = append(o, 0xa2, 0x65, 0x66)
 			o = msgp.AppendUint8(o, uint8(z.Effects))
 		}
-		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
 			// string "cp"
 			o = append(o, 0xa2, 0x63, 0x70)
 			if z.Progress == nil {
@@ -1736,7 +1754,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
 			// string "te"
 			o = append(o, 0xa2, 0x74, 0x65)
 			if z.Typed == nil {
@@ -1769,7 +1787,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
 			// string "mv"
 			o = append(o, 0xa2, 0x6d, 0x76)
 			if z.Move == nil {
@@ -1802,7 +1820,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
 			// string "si"
 			o = append(o, 0xa2, 0x73, 0x69)
 			if z.Site == nil {
@@ -1815,7 +1833,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
 			// string "su"
 			o = append(o, 0xa2, 0x73, 0x75)
 			if z.Suspicion == nil {
@@ -1828,7 +1846,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000000) == 0 { // if not omitted
 			// string "qu"
 			o = append(o, 0xa2, 0x71, 0x75)
 			if z.Quarantine == nil {
@@ -1841,7 +1859,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000000) == 0 { // if not omitted
 			// string "rv"
 			o = append(o, 0xa2, 0x72, 0x76)
 			if z.Resolution == nil {
@@ -1854,12 +1872,12 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000000) == 0 { // if not omitted
 			// string "lf"
 			o = append(o, 0xa2, 0x6c, 0x66)
 			o = msgp.AppendUint64(o, z.LostFence)
 		}
-		if (zb0001Mask & 0x400000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000000000) == 0 { // if not omitted
 			// string "la"
 			o = append(o, 0xa2, 0x6c, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Lost)))
@@ -1871,7 +1889,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000000000) == 0 { // if not omitted
 			// string "kr"
 			o = append(o, 0xa2, 0x6b, 0x72)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Kept)))
@@ -1883,7 +1901,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x1000000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000000000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
@@ -1895,7 +1913,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1908,7 +1926,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000000000) == 0 { // if not omitted
 			// string "sm"
 			o = append(o, 0xa2, 0x73, 0x6d)
 			if z.Streams == nil {
@@ -2320,6 +2338,18 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Overridden")
 				return
 			}
+		case "fd":
+			z.FirstDue, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "FirstDue")
+				return
+			}
+		case "ms":
+			z.Missed, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Missed")
+				return
+			}
 		case "wp":
 			z.EndedWithParent, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -2677,7 +2707,7 @@ func (z *RunMore) Msgsize() (s int) {
 	} else {
 		s += z.Debounce.Msgsize()
 	}
-	s += 3 + msgp.Int64Size + 3 + msgp.Uint64Size + 3 + msgp.BoolSize + 3 + msgp.Uint8Size + 3
+	s += 3 + msgp.Int64Size + 3 + msgp.Uint64Size + 3 + msgp.Int64Size + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.Uint8Size + 3
 	if z.Progress == nil {
 		s += msgp.NilSize
 	} else {

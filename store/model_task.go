@@ -19,11 +19,20 @@ type TaskDefaults struct {
 	// ChosenAttempts is as in [Spec]. It is ignored below format level 10.
 	ChosenAttempts bool `msg:"ca,omitempty" json:",omitempty"`
 
+	Objective *Objective `msg:"ob,omitempty" json:",omitempty"` // never copied to runs or schedules; level 10
+
 	// Varying is the task's [TaskVersions].Varying, in the defaults that a [State] returns.
 	Varying []string `msg:"-" json:"-"`
 
 	// Marks is likewise its [TaskVersions].Marks.
 	Marks *PlacementMarks `msg:"-" json:"-"`
+}
+
+// An Objective states what is normal for the runs of a task.
+type Objective struct {
+	Within   int64   `msg:"w,omitempty"` // ns from when a run is first due until it should have succeeded; 0 for no limit
+	Tolerate float64 `msg:"t,omitempty"` // the share of runs that may fail, expire or be late
+	Every    int64   `msg:"e,omitempty"` // ns between successes; 0 for no limit
 }
 
 // HandlerInfo describes which JSON fields of its input a handler reads, so that another
@@ -53,7 +62,7 @@ type CommandInfo struct {
 	Params      []Pair `msg:"p,omitempty"` // the pattern of each parameter, sorted by name
 }
 
-// Empty reports whether d sets no option.
+// Empty reports whether d sets no option of a run.
 func (d *TaskDefaults) Empty() bool {
 	return d.Spec == nil && len(d.Meta) == 0 && d.Unique == "" && d.Due == 0 && d.Debounce == nil
 }

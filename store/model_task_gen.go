@@ -520,6 +520,103 @@ func (z *LastHandler) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z Objective) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
+	_ = zb0001Mask
+	if z.Within == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	if z.Tolerate == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.Every == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		if (zb0001Mask & 0x1) == 0 { // if not omitted
+			// string "w"
+			o = append(o, 0xa1, 0x77)
+			o = msgp.AppendInt64(o, z.Within)
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "t"
+			o = append(o, 0xa1, 0x74)
+			o = msgp.AppendFloat64(o, z.Tolerate)
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "e"
+			o = append(o, 0xa1, 0x65)
+			o = msgp.AppendInt64(o, z.Every)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Objective) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "w":
+			z.Within, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Within")
+				return
+			}
+		case "t":
+			z.Tolerate, bts, err = msgp.ReadFloat64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Tolerate")
+				return
+			}
+		case "e":
+			z.Every, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Every")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Objective) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Int64Size + 2 + msgp.Float64Size + 2 + msgp.Int64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *PlacementMark) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -1728,8 +1825,8 @@ func (z *SettleVarying) Msgsize() (s int) {
 func (z *TaskDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(10)
-	var zb0001Mask uint16 /* 10 bits */
+	zb0001Len := uint32(11)
+	var zb0001Mask uint16 /* 11 bits */
 	_ = zb0001Mask
 	if z.Spec == nil {
 		zb0001Len--
@@ -1762,6 +1859,10 @@ func (z *TaskDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.ChosenAttempts == false {
 		zb0001Len--
 		zb0001Mask |= 0x200
+	}
+	if z.Objective == nil {
+		zb0001Len--
+		zb0001Mask |= 0x400
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1886,6 +1987,51 @@ func (z *TaskDefaults) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "ca"
 			o = append(o, 0xa2, 0x63, 0x61)
 			o = msgp.AppendBool(o, z.ChosenAttempts)
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
+			// string "ob"
+			o = append(o, 0xa2, 0x6f, 0x62)
+			if z.Objective == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0003Len := uint32(3)
+				var zb0003Mask uint8 /* 3 bits */
+				_ = zb0003Mask
+				if z.Objective.Within == 0 {
+					zb0003Len--
+					zb0003Mask |= 0x1
+				}
+				if z.Objective.Tolerate == 0 {
+					zb0003Len--
+					zb0003Mask |= 0x2
+				}
+				if z.Objective.Every == 0 {
+					zb0003Len--
+					zb0003Mask |= 0x4
+				}
+				// variable map header, size zb0003Len
+				o = append(o, 0x80|uint8(zb0003Len))
+
+				// skip if no fields are to be emitted
+				if zb0003Len != 0 {
+					if (zb0003Mask & 0x1) == 0 { // if not omitted
+						// string "w"
+						o = append(o, 0xa1, 0x77)
+						o = msgp.AppendInt64(o, z.Objective.Within)
+					}
+					if (zb0003Mask & 0x2) == 0 { // if not omitted
+						// string "t"
+						o = append(o, 0xa1, 0x74)
+						o = msgp.AppendFloat64(o, z.Objective.Tolerate)
+					}
+					if (zb0003Mask & 0x4) == 0 { // if not omitted
+						// string "e"
+						o = append(o, 0xa1, 0x65)
+						o = msgp.AppendInt64(o, z.Objective.Every)
+					}
+				}
+			}
 		}
 	}
 	return
@@ -2068,6 +2214,58 @@ func (z *TaskDefaults) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "ChosenAttempts")
 				return
 			}
+		case "ob":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Objective = nil
+			} else {
+				if z.Objective == nil {
+					z.Objective = new(Objective)
+				}
+				var zb0005 uint32
+				zb0005, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Objective")
+					return
+				}
+				for zb0005 > 0 {
+					zb0005--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Objective")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "w":
+						z.Objective.Within, bts, err = msgp.ReadInt64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Objective", "Within")
+							return
+						}
+					case "t":
+						z.Objective.Tolerate, bts, err = msgp.ReadFloat64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Objective", "Tolerate")
+							return
+						}
+					case "e":
+						z.Objective.Every, bts, err = msgp.ReadInt64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Objective", "Every")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Objective")
+							return
+						}
+					}
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2113,7 +2311,12 @@ func (z *TaskDefaults) Msgsize() (s int) {
 	} else {
 		s += z.Handler.Msgsize()
 	}
-	s += 3 + msgp.BoolSize
+	s += 3 + msgp.BoolSize + 3
+	if z.Objective == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.Int64Size + 2 + msgp.Float64Size + 2 + msgp.Int64Size
+	}
 	return
 }
 

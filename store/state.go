@@ -116,6 +116,8 @@ func (s *State) Load(img *Image) error {
 				return s.unsettled[storebridge.FailedCleanup].load(r)
 			case format.StoppingHandlerSpace:
 				return s.stopping.load(r)
+			case objectiveSpace:
+				return s.runTable.objectives.load(r)
 			case StreamsSpace:
 				return s.streams.load(r)
 			case TaskDefaultsSpace:
@@ -135,6 +137,7 @@ func (s *State) Load(img *Image) error {
 	s.audit.sort()
 	s.admissionStale = s.admissionQueues > 0
 	s.admission.rebuildIfStale(s.ScanRuns())
+	s.indexUnfinished(s.runTable.objectives.byTask)
 	return err
 }
 

@@ -94,8 +94,13 @@ func (q *queueState) addKeysOfHour(hour storebridge.DueHour, change keyCounts) {
 	}
 }
 
-func crowdedHours(s *State) iter.Seq2[storebridge.DueHour, storebridge.Variety] {
-	c := &s.queueTable.variety.hours
+// A varietyReader implements [storebridge.PendingVariety].
+type varietyReader struct{ queues *queueTable }
+
+func (v varietyReader) Total() storebridge.Variety { return v.queues.variety.Variety }
+
+func (v varietyReader) CrowdedHours() iter.Seq2[storebridge.DueHour, storebridge.Variety] {
+	c := &v.queues.variety.hours
 	return func(yield func(storebridge.DueHour, storebridge.Variety) bool) {
 		for hour := range c.crowded {
 			if !yield(hour, c.byHour[hour]) {

@@ -82,7 +82,7 @@ func (t *documentTable) load(r *Record) {
 // those that hold the audit log, circuit breaker state, task defaults and streams.
 func (s *State) sortedRecords() []*Record {
 	all := slices.AppendSeq(slices.Concat(s.audit.rows[:]...), s.Records())
-	all = slices.Concat(all, s.keyBreakerRecords(), s.taskDefaultsRecords(), s.streams.records(), s.uniqueKeyTable.outcomes.records(), s.chains.records(), s.unsettled.records(), s.stopping.records())
+	all = slices.Concat(all, s.keyBreakerRecords(), s.taskDefaultsRecords(), s.streams.records(), s.uniqueKeyTable.outcomes.records(), s.chains.records(), s.unsettled.records(), s.stopping.records(), s.runTable.objectives.records())
 	slices.SortFunc(all, func(a, b *Record) int { return cmp.Compare(a.ID(), b.ID()) })
 	return all
 }

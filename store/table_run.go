@@ -34,6 +34,7 @@ type runTable struct {
 	held          map[RunID]struct{} // see [State.HeldRuns]
 	large         map[RunID]struct{} // see [State.LargeWorkflows]
 	failing       failingTaskIndex
+	objectives    *objectiveTable
 
 	watches map[RunID]map[RunID]struct{} // the live [StepWatch] steps, by the run that they watch
 
@@ -45,7 +46,7 @@ func newRunTable(shared *stateMachineContext, q *queueTable) *runTable {
 	return &runTable{
 		stateMachineContext: shared, queues: q, streams: newStreamTable(shared), recent: &recentRunIDs{stateMachineContext: shared}, decoded: make(map[RunID]*Run), incompatible: make(map[RunID]struct{}), undecodable: make(map[string]Unread),
 		failurePaused: make(map[RunID]struct{}), successors: make(map[chainid.Tag]RunID), admission: activeRunLimiter{queues: q, keys: newConcurrencyKeyIndex()},
-		large: make(map[RunID]struct{}), held: make(map[RunID]struct{}), failing: make(failingTaskIndex),
+		large: make(map[RunID]struct{}), held: make(map[RunID]struct{}), failing: make(failingTaskIndex), objectives: newObjectiveTable(shared),
 	}
 }
 
@@ -112,6 +113,9 @@ func (t *runTable) count(r *Run, delta int) {
 // replace stores n as the current record of an unfinished run and queues it for
 // writing to disk. Pass the run's previous record as r, or nil to add a run.
 func (t *runTable) replace(r, n *Run) {
+	if len(t.objectives.byTask) > 0 {
+		t.objectives.replace(r, n)
+	}
 	if t.queues.admissionQueues > 0 {
 		t.updateAdmission(r, n)
 	}

@@ -28,11 +28,11 @@ func TestEviction_KeepsOptionsOfRareTenants(t *testing.T) {
 	r.do(t, store.Command{Kind: store.KindEnqueue, Enqueue: e})
 	r.advance(t, flushStages)
 	r.checkFlushedRuns(t)
-	if v := storeops.Table.PendingVariety(r.State); v.Tenants != runs || v.Queues != 2 || v.Groups == 0 {
+	if v := storeops.Table.PendingVariety(r.State).Total(); v.Tenants != runs || v.Queues != 2 || v.Groups == 0 {
 		t.Errorf("variety = %+v, want %d tenants, 2 queues and some groups", v, runs)
 	}
 
-	if hours := maps.Collect(storeops.Table.CrowdedHours(r.State)); len(hours) != 1 {
+	if hours := maps.Collect(storeops.Table.PendingVariety(r.State).CrowdedHours()); len(hours) != 1 {
 		t.Errorf("crowded hours = %+v, want one", hours)
 	}
 
@@ -54,10 +54,10 @@ func TestEviction_KeepsOptionsOfRareTenants(t *testing.T) {
 		}
 		r.do(t, store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: want.ID}})
 	}
-	if v := storeops.Table.PendingVariety(r.State); v != (storebridge.Variety{}) {
+	if v := storeops.Table.PendingVariety(r.State).Total(); v != (storebridge.Variety{}) {
 		t.Errorf("variety without runs = %+v", v)
 	}
-	if hours := maps.Collect(storeops.Table.CrowdedHours(r.State)); len(hours) > 0 {
+	if hours := maps.Collect(storeops.Table.PendingVariety(r.State).CrowdedHours()); len(hours) > 0 {
 		t.Errorf("crowded hours without runs = %+v", hours)
 	}
 }

@@ -35,6 +35,7 @@ type taskDefaultsTable struct {
 
 	contested map[string]struct{}      // the tasks whose first version awaits a takeover
 	replaced  map[string]*TaskDefaults // by task, before the current command; empty between commands
+	edited    []string                 // the tasks whose objective may have changed; see [State.followObjectives]
 
 	completed map[string]completedSpec // a cache, by [completionKey]
 }
@@ -62,6 +63,7 @@ func (t *taskDefaultsTable) load(r *Record) error {
 		t.marks[r.Key] = versions.Marks
 	}
 	t.index(r.Key, versions.All)
+	t.edited = append(t.edited, r.Key) // a redacted recording has no summaries
 	if versions.First != nil {
 		t.first[r.Key] = versions.First
 	}
@@ -74,6 +76,9 @@ func (t *taskDefaultsTable) register(ses *Session, c *SetDefaults) {
 	ids := make([]uint64, len(c.Tasks))
 	for i, d := range c.Tasks {
 		d.ChosenAttempts = d.ChosenAttempts && format.LiftedAttempts.Open(t) // older nodes skip the field
+		if !format.Objectives.Open(t) {
+			d.Objective = nil
+		}
 		encoded := msgp.AppendUint64(msgp.AppendString(mustEncode(d.MarshalMsg(nil)), ses.App), ses.Gen)
 		ids[i] = xxhash.Sum64(encoded)
 		if t.holders[ids[i]]++; t.holders[ids[i]] == 1 {
@@ -169,6 +174,7 @@ func takeoverTime(all []TaskVersion) int64 { return max(all[0].Since, all[1].Sin
 // store replaces the versions of task with all, which must not be shared yet.
 func (t *taskDefaultsTable) store(task string, all []TaskVersion) {
 	t.noteChange(task)
+	t.edited = append(t.edited, task)
 	t.retire(task, all)
 	t.index(task, all)
 	row := t.taskDefaultsRecord(task, all)

@@ -48,7 +48,11 @@ type taskWorkload[In any] struct {
 }
 
 func newWorkload[In any](name string, in In) *taskWorkload[In] {
-	return &taskWorkload[In]{scheduler.NewJob[In](name), realistic.NewTaskSet[In](), in}
+	var defaults []scheduler.RunOption
+	if *objectives {
+		defaults = append(defaults, scheduler.Expect(scheduler.Objective{Within: 10 * time.Minute, Tolerate: 0.02, Every: time.Hour}))
+	}
+	return &taskWorkload[In]{scheduler.NewJob[In](name, defaults...), realistic.NewTaskSet[In](defaults...), in}
 }
 
 func (k *taskWorkload[In]) call(opts ...scheduler.RunOption) scheduler.Call {

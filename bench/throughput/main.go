@@ -3,7 +3,7 @@
 // -realistic, jobs have the options, logs and telemetry of an application.
 //
 //	go run ./throughput [-n runs] [-d time] [-case many|single|both] [-input struct|text] [-attempts n] [-takes time] [-repeat n]
-//	    [-realistic | -limits none,queue,tenants,keys,ordered,debounced,delayed,all] [-debounce time] [-cpuprofile prefix]
+//	    [-realistic | -limits none,queue,tenants,keys,ordered,debounced,delayed,all] [-objectives] [-debounce time] [-cpuprofile prefix]
 package main
 
 import (
@@ -39,6 +39,7 @@ var (
 	profiles = flag.String("cpuprofile", "", "write CPU profiles of the last passes to PREFIX.many.pprof and PREFIX.single.pprof, or to PREFIX.many.keys.pprof and so on with -limits")
 
 	realisticJobs = flag.Bool("realistic", false, "run 20 tasks with tenants, unique keys, metadata, a log line and telemetry")
+	objectives    = flag.Bool("objectives", false, "give every task an objective")
 )
 
 const (

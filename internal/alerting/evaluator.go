@@ -134,6 +134,9 @@ func (e *Evaluator) ObserveCluster(ctx context.Context, in *Input) (active notif
 		if sites.Undetermined(a.problem(), a.sites()) {
 			return true
 		}
+		if in.isReplaced(&a) {
+			return false
+		}
 		grouped := in.Groups[a.Values.Task].Count > 0 && attention.Has(a.Values.Task, a.Values.Schedule)
 		if a.Kind == "ticks" && (in.TicksIncomplete || grouped) {
 			return true // its schedule may not have been read

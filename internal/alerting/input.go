@@ -8,6 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/failing"
+	"github.com/escapement-go/scheduler/internal/objective"
 	"github.com/escapement-go/scheduler/internal/site/sitestatus"
 	"github.com/escapement-go/scheduler/internal/storebridge"
 )
@@ -21,13 +22,14 @@ type Input struct {
 	Causes        []Cause        // failures in the last 15 minutes
 	Baseline      map[string]int // failures by cause in the last 24 hours
 	Verdicts      failing.Verdicts
+	Objectives    objective.Targets
 	Schedules     []Schedule               // those that may need attention
 	Groups        map[string]ScheduleGroup // by task, if Schedules has only a sample
 	Queues        []Queue                  // those with the longest waits, and those with a tripped breaker
-	Backlog       dispatch.Backlog
-	Unschedulable []scheduler.Run // one run for each task that no worker can run
-	SignalWaits   []scheduler.Run // steps awaiting a signal, with Task set to their workflow's
-	Proposals     []time.Time     // when each unreviewed proposal of the advisor was created
+	Backlog       dispatch.Backlog         // like Queues, it omits the runs whose delays an objective judges
+	Unschedulable []scheduler.Run          // one run for each task that no worker can run
+	SignalWaits   []scheduler.Run          // steps awaiting a signal, with Task set to their workflow's
+	Proposals     []time.Time              // when each unreviewed proposal of the advisor was created
 
 	StartedQueues   map[string]bool // queues with ready runs, whose oldest started before it was read
 	RemainingAlerts []Alert         // of the queues that Queues lacks; only for notifications

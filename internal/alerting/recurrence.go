@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/notify"
 )
@@ -102,5 +101,5 @@ func (n *Alert) isGuess() bool {
 	case "queue":
 		return true
 	}
-	return n.Kind == "health" && slices.ContainsFunc([]*health.Definition{health.TaskFailing, health.ScheduleRetrying}, n.problem().Is)
+	return n.Kind == "health" && n.problem().Guessed()
 }

@@ -37,7 +37,7 @@ func allAlerts(in *Input) []Alert {
 	for _, rule := range workloadRules {
 		alerts = append(alerts, rule(in)...)
 	}
-	return alerts
+	return slices.DeleteFunc(alerts, func(a Alert) bool { return in.isReplaced(&a) })
 }
 
 func withoutRedundant(alerts []Alert) []Alert {
@@ -224,6 +224,9 @@ func unschedulableText(in *Input, task string) string {
 // signalAlerts raises one alert per signal name for which workflows may need a person.
 func signalAlerts(in *Input) (alerts []Alert) {
 	for _, r := range in.SignalWaits {
+		if in.Objectives.CoversDelays(r.Task) {
+			continue
+		}
 		i := slices.IndexFunc(alerts, func(n Alert) bool { return n.Values.Signal == r.Signal })
 		if i < 0 {
 			i = len(alerts)

@@ -61,7 +61,7 @@ var blameTitles = map[string]string{
 	health.ScheduleRetrying.Kind(): "is failing", health.ScheduleStarved.Kind(): "cannot start", health.TaskFailing.Kind(): "keeps failing",
 	health.ProcessCrashed.Kind(): "crashed", health.ProcessOutOfMemory.Kind(): "ran out of memory",
 	health.SlotsHeld.Kind(): "is holding a worker's slots", health.WorkflowOversized.Kind(): "keeps adding steps", health.TaskCrashing.Kind(): "crashes its process",
-	health.TaskCrashHold.Kind(): "is held",
+	health.TaskCrashHold.Kind(): "is held", health.ObjectiveMissed.Kind(): "misses its objective",
 }
 
 // siteTitles is like blameTitles, for the problems of sites.

@@ -70,7 +70,7 @@ func retryWith(change func(*scheduler.Backoff)) scheduler.RunOption {
 // Every row of the table must give a run the same options through every interface as its
 // Go function does, or be refused by name. Python's tests cover the worker protocol.
 func TestLongRoundTrip_RunOptions(t *testing.T) {
-	for _, f := range runspec.AllFields {
+	for _, f := range runspec.FieldsFor(runspec.OnRun) {
 		t.Run(f.Name, func(t *testing.T) {
 			set, inGo := exampleOf(t, f)
 			opts := declareCommands(t, taskDefaults, "job", "other", "by-cli", "by-http")

@@ -153,6 +153,8 @@ func TestParse_RejectsMistakes(t *testing.T) {
 		"{task: a, shell: ls, timeout: 0s}":                      "timeout: must be positive",
 		"{task: a, shell: ls, cost: 1, cost: 2}":                 `"cost" already defined`,
 		"{task: a, shell: ls, debounce_delay: 1s}":               "debounce_delay requires debounce",
+		"{task: a, shell: ls, expect_tolerate: 1}":               "Tolerate must be at least 0 and below 1",
+		"{task: a, shell: ls, expect_within: -1s}":               "expect_within: ",
 		"{shell: ls}":                                  "task is required",
 		"{task: a}":                                    `line 2: task "a": one of shell, path`,
 		"{task: a, shell: ls, args: [b]}":              "shell cannot be combined with args",
@@ -179,6 +181,22 @@ func TestOptions_ReadSharedDefaults(t *testing.T) {
 
 	run := apitest.Enqueue(t, s, scheduler.NewJob[any]("b"), nil) // no worker has the label
 	apitest.WantEqual(t, "options", fmt.Sprint(apitest.Get(t, s, run.ID()).Options), "map[attempts:10 backoff:5m0s requires:map[role:[db]] timeout:10m0s]")
+}
+
+func TestOptions_DeclareObjective(t *testing.T) {
+	opts, err := load(`commands:
+  - {task: a, http: {url: "http://localhost"}, expect_within: 10m, expect_tolerate: 0.02, expect_every: 2h}
+  - {task: b, http: {url: "http://localhost"}, expect_tolerate: 0}
+  - {task: c, http: {url: "http://localhost"}}
+`)
+	apitest.NoError(t, err)
+	s := apitest.StartRealTime(t, append(opts, apitest.Quiet)...)
+
+	var got []string
+	for _, status := range apitest.Root.Node(s).Objectives.Statuses() {
+		got = append(got, fmt.Sprint(status.Task, " ", status.Target))
+	}
+	apitest.WantLines(t, "objectives", got, "a {600000000000 0.02 7200000000000}", "b {0 0 0}")
 }
 
 func TestParse_ReadsJSON(t *testing.T) {

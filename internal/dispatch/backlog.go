@@ -14,6 +14,9 @@ type BacklogQuery struct {
 	Tenants []string `json:"tenants,omitempty"`
 	Queues  []string `json:"queues,omitempty"`
 	Limit   int      `json:"limit,omitempty"` // describe only the queues with the longest waits; 0 for all
+
+	// Except lists tasks whose runs are omitted, other than from the count of the gate "order".
+	Except []string `json:"except,omitempty"`
 }
 
 // A Backlog describes why the runs that a [BacklogQuery] selects are waiting.
@@ -317,9 +320,11 @@ func (b *readyQueue) maxWaitingQueues() int { return min(b.partitions.len(), len
 // selected yields the partitions that q selects. If q names tenants, it visits only theirs.
 // The loop's body must not use s.
 func (s *scan) selected(q BacklogQuery) iter.Seq[*pendingRunPartition] {
-	queues := taskSet(q.Queues)
+	queues, except := taskSet(q.Queues), taskSet(q.Except)
 	return func(yield func(*pendingRunPartition) bool) {
-		visit := func(p *pendingRunPartition) bool { return len(queues) > 0 && !queues[p.at.queue] || yield(p) }
+		visit := func(p *pendingRunPartition) bool {
+			return len(queues) > 0 && !queues[p.at.queue] || except[p.at.task] || yield(p)
+		}
 		if len(q.Tenants) == 0 {
 			for p := range s.partitions() {
 				if !visit(p) {

@@ -26,7 +26,7 @@ func (d *Dispatcher) MemoryWhenDue(st *store.State) uint64 {
 }
 
 func (d *Dispatcher) memoryWhenDueLocked(st *store.State) uint64 {
-	return memoryOf(storeops.Table.PendingVariety(st), d.readyCountsLocked())
+	return memoryOf(storeops.Table.PendingVariety(st).Total(), d.readyCountsLocked())
 }
 
 // readyCounts counts what the ready queue has already created.

@@ -50,7 +50,7 @@ func (d *Dispatcher) memoryByHourLocked(st *store.State, now clockReading, hours
 	f := MemoryForecast{allDue: d.memoryWhenDueLocked(st)}
 	var current storebridge.Variety
 	currentEnd := now.wall
-	for hour, variety := range storeops.Table.CrowdedHours(st) {
+	for hour, variety := range storeops.Table.PendingVariety(st).CrowdedHours() {
 		reading := now.elapsed
 		if hour.Wall {
 			reading = now.wall

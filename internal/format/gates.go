@@ -290,6 +290,10 @@ const NullableFields Gate = 8
 // were no editions.
 const SessionEditions Gate = 10
 
+// Objectives stores a task's objective with its defaults, the outcomes of its runs, and when each
+// was first due. Before, tasks had no objectives.
+const Objectives Gate = 10
+
 // StoppingHandlers lets a session ask that its canceled handlers count toward limits and overlap
 // policies until they return. Before, they stopped counting with their leases.
 const StoppingHandlers Gate = 10

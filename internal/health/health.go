@@ -99,6 +99,12 @@ func (p Problem) Blames() bool {
 	return p.Urgent() && p.Subject != "" || slices.ContainsFunc(blaming, p.Is)
 }
 
+// HasText reports whether p has the kind and the variant of d.
+func (p Problem) HasText(d *Definition) bool { return p.Text.first().ID == d.id }
+
+// Guessed reports whether p may be normal for its task, so that an objective makes it a notice.
+func (p Problem) Guessed() bool { return slices.ContainsFunc(guessed, p.Is) }
+
 // Urgent reports whether p's cause may kill the process, so that its alert cannot wait.
 func (p Problem) Urgent() bool { return slices.ContainsFunc(urgent, p.Is) }
 

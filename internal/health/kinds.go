@@ -187,8 +187,18 @@ var (
 	WorkflowOversized = define("workflow_oversized", Warning, Task, message.WorkflowOversized)
 )
 
+// Tasks that miss the objective that they declare.
+var (
+	ObjectiveMissed          = define("objective_missed", Warning, Task, message.ObjectiveMissed)
+	ObjectiveMissedForTenant = define("objective_missed/tenant", Warning, Task, message.ObjectiveMissedForTenant)
+	ObjectiveSilent          = define("objective_missed/silent", Warning, Task, message.ObjectiveSilent)
+)
+
 // blaming lists the kinds, other than the urgent ones, for which [Problem.Blames] is true.
-var blaming = []*Definition{ScheduleRetrying, ScheduleStarved, TaskFailing, SlotsHeld}
+var blaming = []*Definition{ObjectiveMissed, ScheduleRetrying, ScheduleStarved, TaskFailing, SlotsHeld}
+
+// guessed lists the kinds for which [Problem.Guessed] is true.
+var guessed = []*Definition{ScheduleRetrying, ScheduleStarved, SkippedInARow, TaskFailing, TaskUnschedulable}
 
 // urgent lists the kinds for which [Problem.Urgent] is true. Such a problem must derive
 // from the replicated state, so that it neither flickers nor ends with a restart.
@@ -266,6 +276,13 @@ var (
 // detailIDs lists the messages that are nested in problems or follow them. Nodes send
 // these IDs to each other, so keep an ID when its message is reworded.
 var detailIDs = map[string]string{
+	message.MissedRun:           "detail/missed_run",
+	message.MissedRunAndError:   "detail/missed_run_and_error",
+	message.MissedRunSucceeded:  "detail/missed_run_succeeded",
+	message.MissedRunsGone:      "detail/missed_runs_gone",
+	message.NoRunDue:            "detail/no_run_due",
+	message.NoRunDueWhilePaused: "detail/no_run_due_while_paused",
+
 	message.OpeningDataDir:       "detail/opening_data_dir",
 	message.OpeningLog:           "detail/opening_log",
 	message.JoiningCluster:       "detail/joining_cluster",

@@ -36,13 +36,16 @@ func Join(parts ...Text) Text {
 // String returns the English text.
 func (t Text) String() string { return t.English }
 
-// arguments returns those of the first message in t.
-func (t Text) arguments() []Text {
+// first returns the first message in t.
+func (t Text) first() Text {
 	if t.ID == "" && len(t.Parts) > 0 {
-		return t.Parts[0].arguments()
+		return t.Parts[0].first()
 	}
-	return t.Parts
+	return t
 }
+
+// arguments returns those of the first message in t.
+func (t Text) arguments() []Text { return t.first().Parts }
 
 // formatVerb matches a printf verb, and captures its argument index and the rest.
 var formatVerb = regexp.MustCompile(`%(?:\[(\d)\])?((?:\.\d)?[a-z%])`)

@@ -149,6 +149,16 @@ const (
 	SlotsTimingOut    = "task %q of queue %q holds %d of %d slots with attempts that keep timing out, while queue %q waits for a slot; give its queue a lower limit, or raise the workers' concurrency"
 	WorkflowOversized = "workflow %q keeps adding steps: run %v has %d, and the limit is %d; end its loop, or use ContinueAsNew or child workflows"
 
+	ObjectiveMissed          = "task %q misses its objective (%d of %d runs failed, expired or were late): %s"
+	ObjectiveMissedForTenant = "task %q misses its objective for tenant %q (%d of %d runs failed, expired or were late): %s"
+	ObjectiveSilent          = "task %q misses its objective (no run has succeeded for over %v): %s"
+	MissedRun                = "see run %v (%s)"
+	MissedRunAndError        = "see run %v (%s), whose last error is: %s"
+	MissedRunSucceeded       = "run %v has since succeeded"
+	MissedRunsGone           = "the runs were canceled or deleted"
+	NoRunDue                 = "no run is due; check that runs are still being enqueued"
+	NoRunDueWhilePaused      = "no run is due, and its schedule %q is paused"
+
 	ScheduleKeepsFailing = "its schedule is reported as failing"
 	TaskKeepsFailing     = "its task is reported as failing"
 	TaskMayHang          = "its task has held a worker's slots for over ten minutes, and may be hung"

@@ -30,6 +30,7 @@ func (n *Node) onApply(st *store.State, _ uint64, b *store.Batch, results []stor
 	n.countScheduleEdits(events)
 	n.usage.Applied(st, b, results, events)
 	chansync.Notify(n.trouble.applied)
+	n.Objectives.noteApplied(st)
 	timeskip.Of(n.cfg.Clock).NoteChange()
 
 	// Only the leader records events, so that each is counted and alerted once per cluster.

@@ -24,6 +24,8 @@ type diagnosticsCollector struct {
 	dispatch dispatchInspector
 	upcoming *upcomingEstimator
 	log      *slog.Logger
+
+	objectives *ObjectiveService
 }
 
 // A dispatchInspector is the read-only side of a [dispatch.Dispatcher].
@@ -70,15 +72,20 @@ func (d *diagnosticsCollector) describeStalls() []health.Problem {
 
 // describeSkips describes the schedules that keep skipping ticks.
 func (d *diagnosticsCollector) describeSkips() (problems []health.Problem) {
+	const maxExamined = 100 * health.MaxListed // in search of schedules without an objective
+	filter, warnings := d.objectives.newGuessFilter(), 0
 	for sc := range cluster.Walk(d.replica.Raft(), (*store.State).Silenced) {
-		if len(problems) == health.MaxListed {
+		if warnings == health.MaxListed || len(problems) == maxExamined {
 			var total int
 			d.replica.View(func(st *store.State) { total = st.NumSilenced() })
-			return health.SummarizeSample(problems, total-len(problems), health.MoreSkippingSchedules)
+			return filter.summarize(problems, total-len(problems), health.MoreSkippingSchedules)
 		}
 		problems = append(problems, forecast.DescribeSkips(sc, d.runs.BlockingStep(sc)))
+		if !filter.targets.CoversDelays(sc.Spec.Task) {
+			warnings++
+		}
 	}
-	return health.Summarize(problems, health.MoreSkippingSchedules)
+	return filter.summarize(problems, 0, health.MoreSkippingSchedules)
 }
 
 // describeRepairs reports the faults that made this node rebuild its dispatcher, until a
@@ -120,7 +127,7 @@ func (d *diagnosticsCollector) describeUnschedulable() (problems []health.Proble
 	for _, group := range d.dispatch.Unschedulable() {
 		problems = append(problems, health.TaskUnschedulable.New(group.Task, group.Runs, group.Task, group.Why))
 	}
-	return health.Summarize(problems, health.MoreUnschedulableTasks)
+	return d.objectives.newGuessFilter().summarize(problems, 0, health.MoreUnschedulableTasks)
 }
 
 // UnschedulableTasks returns the tasks with a due run that no live worker can execute. It is
@@ -138,7 +145,9 @@ func (n *Node) UnschedulableTasks() map[string]bool {
 func (d *diagnosticsCollector) logUnschedulable(ctx context.Context) {
 	for delay := workerLossTimeout; clock.Sleep(ctx, delay); delay = time.Hour {
 		for _, p := range d.describeUnschedulable() {
-			d.log.Warn("no worker for pending runs", keyReason, p.Reason)
+			if p.Severity != health.Info {
+				d.log.Warn("no worker for pending runs", keyReason, p.Reason)
+			}
 		}
 	}
 }

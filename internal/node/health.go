@@ -113,7 +113,7 @@ func (n *Node) addWarnings(h *Health, st cluster.Status) {
 	h.Backup, backupProblems = n.Storage.Backups.Status()
 	h.Problems = slices.Concat(h.Problems, backupProblems, offsiteProblems, n.Storage.CorruptHistory(), n.background.problems(), n.worker.describeStuckHandlers(), n.worker.describeStalls(st), n.diagnostics.describeStalls())
 	h.Problems = slices.Concat(withLosses(h.Problems, n.lossProblems()), n.diagnostics.describeLateResults(), n.heldRunProblems(), n.droppedTaskProblems())
-	h.Problems = slices.Concat(h.Problems, n.trouble.problems(), n.Sites.problems(), n.Storage.PurgeProblems(), n.describeFeed(), n.diagnostics.describeExits(), n.runHealthChecks())
+	h.Problems = slices.Concat(h.Problems, n.Objectives.problems(), n.trouble.problems(), n.Sites.problems(), n.Storage.PurgeProblems(), n.describeFeed(), n.diagnostics.describeExits(), n.runHealthChecks())
 }
 
 // runHealthChecks returns the distinct problems of the checks from [Node.AddHealthCheck].

@@ -51,7 +51,7 @@ func (d *diagnosticsCollector) describeSilentSkips() (problems []health.Problem)
 			break
 		}
 	}
-	return problems
+	return d.objectives.newGuessFilter().apply(problems)
 }
 
 // DescribeSkips explains why sc keeps skipping ticks, as Health does.

@@ -41,6 +41,7 @@ type Node struct {
 	RemoteWorkers *RemoteWorkerService
 	Sites         *SiteMonitor
 	SiteCalls     *SiteCalls
+	Objectives    *ObjectiveService
 
 	cfg       Config
 	tel       *telemetry.Telemetry
@@ -110,6 +111,7 @@ func New(cfg Config) (*Node, error) {
 	n.Peers = &PeerClient{replica: r, worker: n.worker, log: n.log}
 	n.Sites = &SiteMonitor{replica: r, peers: n.Peers}
 	n.SiteCalls = &SiteCalls{peers: n.Peers}
+	n.Objectives = newObjectiveService(r)
 	n.trouble = &troubleMonitor{replica: r, sites: n.Sites, peers: n.Peers, log: n.log, applied: make(chan struct{}, 1)}
 	n.Runs = &RunService{RunReader: r.Runs(), replica: r, peers: n.Peers, waiters: n.waiters, deadlocks: newDeadlockDetector(r, n.Peers), sites: n.Sites, trouble: n.trouble, tel: tel}
 	n.Workflows = workflowops.New(r, n.Runs, n.Peers, cfg.Codec)

@@ -124,7 +124,7 @@ func (n *Node) setDispatcher(d *dispatch.Dispatcher) {
 	n.RemoteWorkers.link = n.connector
 	n.Peers.dispatch, n.Peers.sessions = d, n.connector.server
 	n.Peers.upcoming = &upcomingEstimator{replica: n.Replica, dispatch: d, triggers: n.Triggers, spawn: n.TryGo}
-	n.diagnostics = &diagnosticsCollector{replica: n.Replica, runs: n.Runs, dispatch: d, upcoming: n.Peers.upcoming, log: n.log}
+	n.diagnostics = &diagnosticsCollector{replica: n.Replica, runs: n.Runs, dispatch: d, upcoming: n.Peers.upcoming, objectives: n.Objectives, log: n.log}
 }
 
 func (n *Node) setup() cluster.Setup {
@@ -244,9 +244,10 @@ func (n *Node) startLoops(ctx context.Context) error {
 	n.Storage.StartMaintenance(n.Go)
 	n.Go(n.diagnostics.logUnschedulable)
 	n.Go(func(ctx context.Context) {
-		n.trouble.run(ctx, &troubleDetector{replica: n.Replica, dispatch: n.dispatch, runs: n.Runs})
+		n.trouble.run(ctx, &troubleDetector{replica: n.Replica, dispatch: n.dispatch, runs: n.Runs, objectives: n.Objectives})
 	})
 	n.Go(func(ctx context.Context) { n.WhileLeading(ctx, n.Sites.lead) })
+	n.Go(func(ctx context.Context) { n.WhileLeading(ctx, n.leadObjectives) })
 
 	n.observeStatus()
 	n.tel.ObserveQueues(n.diagnostics.queueGauges)

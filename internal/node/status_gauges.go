@@ -27,7 +27,7 @@ func (n *Node) observeStatus() {
 		h := n.Health()
 		g := telemetry.NodeStatusMeasurements{
 			Ready: h.OK, DiskFree: -1, Sites: n.Sites.Summary().Counts, Certificates: n.certificateGauges(),
-			Schedules: n.diagnostics.scheduleGauges, Schedule: n.diagnostics.scheduleGauge,
+			Schedules: n.diagnostics.scheduleGauges, Schedule: n.diagnostics.scheduleGauge, Objectives: n.Objectives.gauges(),
 		}
 		if n.cfg.Dir != "" {
 			g.DiskFree = boltstore.Free(n.cfg.Dir)

@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node/failing"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/objective"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -30,6 +31,8 @@ type troubleDetector struct {
 	replica  *replica.Replica
 	dispatch *dispatch.Dispatcher
 	runs     *RunService
+
+	objectives *ObjectiveService
 
 	lastFailures map[scheduleFailure]health.Problem // cached, since they are read from history; zero for none
 	durations    attemptDurations
@@ -48,12 +51,20 @@ type scheduleFailure struct {
 
 // find applies all rules. It must run on the leader, and may read history.
 func (d *troubleDetector) find(ctx context.Context) []health.Problem {
-	found := d.judgeSchedules()
+	filter := d.objectives.newGuessFilter()
+	found := d.judgeSchedules(filter)
+	cached := d.lastFailures
+	d.lastFailures = make(map[scheduleFailure]health.Problem)
+	describe := func(t *troubledSchedules) []health.Problem {
+		return slices.Concat(
+			d.runs.withOutdatedOptions(ctx, d.describeSchedules(ctx, t, cached)),
+			health.Summarize(d.checkStarvation(&t.waiting), health.MoreStarvedSchedules),
+		)
+	}
 	return slices.Concat(
 		d.checkSlots(ctx),
-		d.runs.withOutdatedOptions(ctx, d.describeSchedules(ctx, found)),
-		health.Summarize(d.checkStarvation(&found.waiting), health.MoreStarvedSchedules),
-		d.runs.withOutdatedOptions(ctx, health.Summarize(d.describeTasks(ctx, found.stepTasks), health.MoreFailingTasks)),
+		describe(&found.warnings), asNotices(describe(&found.notices)),
+		d.runs.withOutdatedOptions(ctx, filter.summarize(d.describeTasks(ctx, found.stepTasks), 0, health.MoreFailingTasks)),
 		health.Summarize(d.checkWorkflows(), health.MoreOversizedWorkflows),
 		health.Summarize(d.checkRestarts(), health.MoreRestartingTasks),
 	)
@@ -61,48 +72,62 @@ func (d *troubleDetector) find(ctx context.Context) []health.Problem {
 
 // troubledSchedules holds the unpaused schedules that fail or wait.
 type troubledSchedules struct {
-	failed    failing.Sample[struct{}]
-	retrying  failing.Sample[*store.Failing]
-	waiting   failing.Sample[*store.Run] // a run or step that has been ready for [failing.MaxWait]
-	stepTasks map[string]bool            // reported with their schedule
+	failed   failing.Sample[struct{}]
+	retrying failing.Sample[*store.Failing]
+	waiting  failing.Sample[*store.Run] // a run or step that has been ready for [failing.MaxWait]
+}
+
+// scheduleFindings separates the troubled schedules whose task has an objective from the others.
+type scheduleFindings struct {
+	warnings, notices troubledSchedules
+	stepTasks         map[string]bool // reported with their schedule
+}
+
+func (f *scheduleFindings) list(isNotice bool) *troubledSchedules {
+	if isNotice {
+		return &f.notices
+	}
+	return &f.warnings
 }
 
 // judgeSchedules decodes only the schedules that have an unfinished run.
-func (d *troubleDetector) judgeSchedules() *troubledSchedules {
-	found := &troubledSchedules{stepTasks: make(map[string]bool)}
+func (d *troubleDetector) judgeSchedules(filter guessFilter) *scheduleFindings {
+	found := &scheduleFindings{stepTasks: make(map[string]bool)}
+	index, covered := d.replica.Attention(), filter.tasksWithFailedSchedules()
 	wall, elapsed := d.replica.LeaderNow()
-	for s := range d.replica.Attention().With(attention.Active) {
+	for s := range index.With(attention.Active) {
 		if s.Live {
-			d.replica.View(func(st *store.State) { found.judge(st, st.Schedule(s.ID), wall, elapsed) })
+			d.replica.View(func(st *store.State) { found.judge(st, st.Schedule(s.ID), filter.targets, wall, elapsed) })
 		} else {
-			found.failed.Add(s.ID, struct{}{})
+			isNotice := slices.ContainsFunc(covered, func(task string) bool { return index.Has(task, s.ID) })
+			found.list(isNotice).failed.Add(s.ID, struct{}{})
 		}
 	}
 	return found
 }
 
-func (t *troubledSchedules) judge(st *store.State, sc *store.Schedule, wall, elapsed int64) {
+func (f *scheduleFindings) judge(st *store.State, sc *store.Schedule, targets objective.Targets, wall, elapsed int64) {
 	if sc == nil {
 		return
 	}
 	if v := failing.JudgeSchedule(st, sc, wall, elapsed); v.Retries != nil {
-		t.retrying.Add(sc.ID, v.Retries)
-		t.stepTasks[v.Retries.Task] = t.stepTasks[v.Retries.Task] || v.InStep
+		f.list(targets.CoversDelays(sc.Spec.Task) || targets.CoversDelays(v.Retries.Task)).retrying.Add(sc.ID, v.Retries)
+		f.stepTasks[v.Retries.Task] = f.stepTasks[v.Retries.Task] || v.InStep
 	} else if v.Streak > 0 {
-		t.failed.Add(sc.ID, struct{}{})
+		f.list(targets.CoversFailures(sc.Spec.Task)).failed.Add(sc.ID, struct{}{})
 	}
 
 	const wait = int64(failing.MaxWait)
 	for r := range failing.DelayedRuns(st, sc, wall) {
 		if r.Phase(wall-wait, elapsed-wait) == store.Ready && !st.Queue(r.Spec.Queue).Paused {
-			t.waiting.Add(sc.ID, r)
+			f.list(targets.CoversDelays(sc.Spec.Task) || targets.CoversDelays(r.Spec.Task)).waiting.Add(sc.ID, r)
 			return
 		}
 	}
 }
 
-func (d *troubleDetector) describeSchedules(ctx context.Context, found *troubledSchedules) []health.Problem {
-	problems := d.describeFailedSchedules(ctx, found.failed.IDs)
+func (d *troubleDetector) describeSchedules(ctx context.Context, found *troubledSchedules, cached map[scheduleFailure]health.Problem) []health.Problem {
+	problems := d.describeFailedSchedules(ctx, found.failed.IDs, cached)
 	for i, f := range found.retrying.Items {
 		id := found.retrying.IDs[i]
 		problems = append(problems, aboutRun(f.Run, health.ScheduleRetrying.New(id, id, f.Run, f.Failures, errorExcerpt(f.Error))))
@@ -155,10 +180,9 @@ func tickedSince(sc *store.Schedule, run *store.Run) bool {
 		slices.ContainsFunc(sc.Loose, func(t store.Tick) bool { return t.To > since })
 }
 
-// describeFailedSchedules reports the schedules, given by ID, whose last run failed.
-func (d *troubleDetector) describeFailedSchedules(ctx context.Context, failed []string) (problems []health.Problem) {
-	cached := d.lastFailures
-	d.lastFailures = make(map[scheduleFailure]health.Problem)
+// describeFailedSchedules reports the schedules, given by ID, whose last run failed. cached is
+// d.lastFailures as the previous check left it.
+func (d *troubleDetector) describeFailedSchedules(ctx context.Context, failed []string, cached map[scheduleFailure]health.Problem) (problems []health.Problem) {
 	for _, id := range failed {
 		sc := d.replica.Schedule(id)
 		if sc == nil || sc.Failing == 0 {

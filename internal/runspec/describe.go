@@ -54,7 +54,7 @@ func asDecodedJSON(value any) any {
 // DescribeDefaults returns the options in d that differ from [Default], in the JSON
 // form in which workers register them, or nil if there are none.
 func DescribeDefaults(d *store.TaskDefaults) map[string]any {
-	if d.Empty() {
+	if d.Empty() && d.Objective == nil {
 		return nil
 	}
 	t, options := TemplateOf(d), make(map[string]any)

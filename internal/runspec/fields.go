@@ -171,6 +171,18 @@ var AllFields = []RunOptionField{
 		"debounce_max_delay", OnRun | OnTask, "5m", needs("debounce", durationCodec(func(t *RunTemplate) *int64 { return &t.DebounceMaxDelay })),
 		"Maximum time from the first debounced request to the run.",
 	},
+	{
+		"expect_within", OnTask, "10m", objectiveDurationCodec(func(o *store.Objective) *int64 { return &o.Within }),
+		"Objective of the task: time in which a run should succeed after it is first due. No deadline by default.",
+	},
+	{
+		"expect_tolerate", OnTask, 0.02, tolerateCodec(),
+		"Objective of the task: share of its runs that may fail, expire or be late. Defaults to 0 if another expect option is set.",
+	},
+	{
+		"expect_every", OnTask, "2h", objectiveDurationCodec(func(o *store.Objective) *int64 { return &o.Every }),
+		"Objective of the task: longest normal time between two successes. No limit by default.",
+	},
 }
 
 // Fields lists the options of schedules and their steps.
@@ -196,6 +208,8 @@ func (f RunOptionField) Check(place Place) error {
 	switch {
 	case f.places&place != 0:
 		return nil
+	case f.places == OnTask:
+		return fmt.Errorf("%s is an option of a task, not of a run or schedule: set it where the task's handler or command is declared", f.Name)
 	case place == OnSchedule:
 		return fmt.Errorf("%s applies only to enqueued runs, not to a schedule or its steps", f.Name)
 	default:

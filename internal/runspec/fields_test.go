@@ -95,8 +95,8 @@ func TestFields_RequireTheirFormatLevel(t *testing.T) {
 		"requires", "uses", "preemptible", "start_within",
 	}
 	for _, f := range runspec.AllFields {
-		if f.Name == "unique" || strings.HasPrefix(f.Name, "debounce") {
-			continue // a field of the run, not of its spec
+		if f.Name == "unique" || strings.HasPrefix(f.Name, "debounce") || f.Check(runspec.OnRun) != nil {
+			continue // a field of the run or task, not of its spec
 		}
 		t.Run(f.Name, func(t *testing.T) {
 			example, encodeErr := json.Marshal(f.Example)

@@ -16,7 +16,7 @@ const (
 
 // TemplateOf returns the run options in d, as a copy that may be modified.
 func TemplateOf(d *store.TaskDefaults) RunTemplate {
-	t := RunTemplate{Meta: d.Meta, Unique: d.Unique}
+	t := RunTemplate{Meta: d.Meta, Unique: d.Unique, Objective: d.Objective}
 	if d.Spec == nil {
 		t.Spec = new(Default(d.Task))
 	} else {

@@ -32,6 +32,8 @@ type RunTemplate struct {
 	// These options apply only to enqueued runs.
 	Unique, DebounceKey             string
 	DebounceDelay, DebounceMaxDelay int64 // ns
+
+	Objective *store.Objective // only of a task; immutable
 }
 
 var fieldsWithRules = slices.DeleteFunc(slices.Clone(AllFields), func(f RunOptionField) bool { return f.rule == nil })

@@ -9,12 +9,8 @@ type StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQu
 	// time now, or "".
 	CheckRunChange func(st *State, run *Run, spec *Spec, now int64) Refusal
 
-	// PendingVariety returns the variety of the pending runs, in constant time.
-	PendingVariety func(st *State) Variety
-
-	// CrowdedHours yields the variety of the pending runs by due hour, in no order. It omits the
-	// runs without a due time, and does not visit the hours with less than a few hundred values.
-	CrowdedHours func(st *State) iter.Seq2[DueHour, Variety]
+	// PendingVariety describes how much the pending runs differ.
+	PendingVariety func(st *State) PendingVariety
 
 	// UnsettledRuns returns all groups of a kind, in no order, with at most sample runs of each.
 	UnsettledRuns func(st *State, kind Unsettled, sample int) []UnsettledGroup
@@ -35,6 +31,9 @@ type StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQu
 
 	// Stopping returns the canceled handlers that still count toward limits.
 	Stopping func(st *State) StoppingHandlers[Run, Schedule]
+
+	// Objectives returns the facts about the tasks that have an objective.
+	Objectives func(st *State) Objectives
 
 	// NextTakeover returns the elapsed time at which another release's defaults next replace those of
 	// a task, as after a rollback, or 0. Unstarted runs get them with the first log entry from then on.
@@ -82,4 +81,14 @@ type StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQu
 
 	// SetScheduleScan makes a state that loads img use scan instead of its Schedules, unless scan is nil.
 	SetScheduleScan func(img *Image, scan ScheduleScan)
+}
+
+// PendingVariety reads the variety of the pending runs. It is valid only under the state's lock.
+type PendingVariety interface {
+	// Total returns that of all pending runs, in constant time.
+	Total() Variety
+
+	// CrowdedHours yields it by due hour, in no order. It omits the runs without a due time, and
+	// does not visit the hours with less than a few hundred values.
+	CrowdedHours() iter.Seq2[DueHour, Variety]
 }

@@ -33,6 +33,7 @@ type instruments struct {
 	ready, diskFree, backupAge, backupFailing   metric.Float64ObservableGauge
 	sites                                       metric.Float64ObservableGauge
 	successAge, scheduleFailures, scheduleSkips metric.Float64ObservableGauge
+	objectiveMissed                             metric.Float64ObservableGauge
 
 	wait, lateness, attemptTime, reportTime, commitTime, flushTime metric.Float64Histogram
 	batchSize, entrySize, flushRows                                metric.Int64Histogram
@@ -104,6 +105,7 @@ func (i *instruments) create(b *instrumentBuilder) error {
 	i.successAge = b.gauge("schedule.success_age", "s", "Time since the last successful tick, or since creation (leader only).")
 	i.scheduleFailures = b.gauge("schedule.failures", "{run}", "Failed runs since the last success (leader only).")
 	i.scheduleSkips = b.gauge("schedule.skips", "{tick}", "Consecutive ticks skipped for an unfinished run (leader only).")
+	i.objectiveMissed = b.gauge("objective.missed", "{task}", "1 while the task misses its objective, otherwise 0 (leader only).")
 
 	i.wait = b.durationHistogram("run.wait", "Time from when a run is due until it is leased.", attemptBounds)
 	i.lateness = b.durationHistogram("run.start_lateness", "Time from when a run is due until it starts.", latenessBounds)

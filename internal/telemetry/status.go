@@ -15,6 +15,7 @@ type NodeStatusMeasurements struct {
 	Sites    map[string]int // by state
 
 	Certificates []CertificateGauge
+	Objectives   []ObjectiveGauge
 
 	// Schedules yields the metrics of each schedule. It may skip a group of them if
 	// matters returns false for the group's highest values.
@@ -33,6 +34,12 @@ type BackupGauge struct {
 type CertificateGauge struct {
 	Listener            string
 	Remaining, Lifetime time.Duration
+}
+
+// An ObjectiveGauge is the state of a task's objective.
+type ObjectiveGauge struct {
+	Task   string
+	Missed bool
 }
 
 // A ScheduleHealthMetrics describes a schedule's recent outcomes.
@@ -70,6 +77,9 @@ func (m *metricRegistry) reportStatus(o metric.Observer) {
 		listener := metric.WithAttributes(attribute.String("listener", c.Listener))
 		o.ObserveFloat64(m.certificateRemaining, c.Remaining.Seconds(), listener)
 		o.ObserveFloat64(m.certificateLifetime, c.Lifetime.Seconds(), listener)
+	}
+	for _, objective := range g.Objectives {
+		o.ObserveFloat64(m.objectiveMissed, oneIf(objective.Missed), metric.WithAttributes(attribute.String("task", objective.Task)))
 	}
 	for state, n := range g.Sites {
 		o.ObserveFloat64(m.sites, float64(n), metric.WithAttributes(attribute.String("state", state)))

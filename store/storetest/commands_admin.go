@@ -364,6 +364,9 @@ func (g *Generator) setDefaults(s *store.State) store.Command {
 	spec.AtMostOnce = g.oneIn(3)
 	set := &store.SetDefaults{Tasks: []store.TaskDefaults{{Task: spec.Task, Spec: spec.Copy()}}, Started: g.oneIn(2)}
 	set.Tasks[0].ChosenAttempts = format.LiftedAttempts.Open(s) && s.Meta().Index%3 == 0
+	if index := s.Meta().Index; format.Objectives.Open(s) && index%4 != 0 {
+		set.Tasks[0].Objective = &store.Objective{Within: int64(index%3) * 1e9, Every: int64(index%2) * 60e9}
+	}
 	if n := s.Meta().Index % 8; n > 0 && format.HandlerInfo.Open(s) {
 		set.Tasks[0].Handler = &store.HandlerInfo{Input: 1, Fields: []store.InputField{{Object: 1, Name: string(rune('a' + n))}}}
 		if format.NullableFields.Open(s) {

@@ -58,7 +58,7 @@ func (w *workerProcess) registerDefaults(ctx context.Context) {
 func (w *workerProcess) warnOfMissingDefaults() {
 	var tasks []string
 	for _, d := range w.opts.SetDefaults().Tasks {
-		if !d.Empty() {
+		if !d.Empty() || d.Objective != nil {
 			tasks = append(tasks, d.Task)
 		}
 	}
@@ -199,5 +199,5 @@ func checkDefaults(d *store.TaskDefaults, maxPayload int) error {
 	case runspec.BroadcastPolicy(spec) != "":
 		return fmt.Errorf("broadcast is an option of a run, not a default: %w", scheduler.ErrInvalid)
 	}
-	return errors.Join(checkKeys(run), runspec.CheckPayload(nil, d.Meta, maxPayload))
+	return errors.Join(checkKeys(run), runspec.CheckObjective(d.Objective), runspec.CheckPayload(nil, d.Meta, maxPayload))
 }

@@ -59,11 +59,11 @@ func Telemetry() (*metric.MeterProvider, *trace.TracerProvider) {
 // A TaskSet runs these jobs on Escapement.
 type TaskSet[In any] []scheduler.Task[In, scheduler.None]
 
-// NewTaskSet declares the tasks.
-func NewTaskSet[In any]() TaskSet[In] {
+// NewTaskSet declares the tasks, with further defaults.
+func NewTaskSet[In any](defaults ...scheduler.RunOption) TaskSet[In] {
 	set := make(TaskSet[In], Tasks)
 	for i := range set {
-		set[i] = scheduler.NewJob[In](TaskName(i), scheduler.InQueue(QueueName(i)))
+		set[i] = scheduler.NewJob[In](TaskName(i), append([]scheduler.RunOption{scheduler.InQueue(QueueName(i))}, defaults...)...)
 	}
 	return set
 }

@@ -586,6 +586,10 @@ export type Node = {
   voter: boolean;
 };
 
+export type ObjectiveList = {
+  objectives: Array<TaskObjective>;
+};
+
 export type OffsiteHealth = {
   error?: string;
   snapshot?: string;
@@ -1284,6 +1288,22 @@ export type Task = {
 export type TaskCommand = {
   command?: string;
   description?: string;
+};
+
+export type TaskObjective = {
+  every?: string;
+  last_success?: string;
+  missed?: number;
+  overdue?: number;
+  reason?: string;
+  run?: string;
+  runs?: number;
+  since?: string;
+  state: string;
+  task: string;
+  tenant?: string;
+  tolerate: number;
+  within?: string;
 };
 
 export type Tasks = {

@@ -242,8 +242,8 @@ func (r *Replica) CanStoreDefaults(ctx context.Context) (bool, error) {
 	return err == nil, err
 }
 
-// StorableDefaults returns c, without the edition, the chosen limits and the descriptions of
-// commands and handlers that some node cannot store yet. c may be nil.
+// StorableDefaults returns c, without the edition, the chosen limits, the objectives and the
+// descriptions of commands and handlers that some node cannot store yet. c may be nil.
 func (r *Replica) StorableDefaults(ctx context.Context, c *store.SetDefaults) *store.SetDefaults {
 	closed := r.ClosedDefaultsGates(ctx, c)
 	if len(closed) == 0 {
@@ -255,7 +255,7 @@ func (r *Replica) StorableDefaults(ctx context.Context, c *store.SetDefaults) *s
 	plain.Tasks = slices.Clone(c.Tasks)
 	for i := range plain.Tasks {
 		d := &plain.Tasks[i]
-		d.ChosenAttempts = false // likewise
+		d.ChosenAttempts, d.Objective = false, nil // likewise
 		switch {
 		case closed[0] == format.CommandInfo:
 			d.Command, d.Handler = nil, nil
@@ -285,6 +285,7 @@ func (r *Replica) ClosedDefaultsGates(ctx context.Context, c *store.SetDefaults)
 	check(format.HandlerInfo, anyTask(func(d store.TaskDefaults) bool { return d.Handler != nil }))
 	check(format.NullableFields, anyTask(func(d store.TaskDefaults) bool { return d.Handler != nil && len(d.Handler.Nullable) > 0 }))
 	check(format.LiftedAttempts, anyTask(func(d store.TaskDefaults) bool { return d.ChosenAttempts }))
+	check(format.Objectives, anyTask(func(d store.TaskDefaults) bool { return d.Objective != nil }))
 	check(format.SessionEditions, c.Edition != 0)
 	check(format.StoppingHandlers, c.CountsCanceled)
 	return closed

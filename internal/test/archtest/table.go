@@ -45,6 +45,7 @@ var Escapement = ImportPolicy{
 
 		// The node wires the components together.
 		{Path: "internal/node", May: []string{
+			"internal/objective",
 			"internal/certs", "internal/storebridge/...",
 			"internal/node/...", "internal/runspec", "internal/site/forward", "internal/site/sitestatus", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore",
 			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/memlimit", "internal/postmortem", "internal/stall", "internal/workerbridge",
@@ -92,12 +93,13 @@ var Escapement = ImportPolicy{
 		{Path: "internal/edition", Pure: true},
 		{Path: "internal/quota", Pure: true},
 		{Path: "internal/threshold", Pure: true},
-		{Path: "internal/storebridge", Pure: true, May: []string{"internal/schedtable"}},
+		{Path: "internal/storebridge", Pure: true, May: []string{"internal/objective", "internal/schedtable"}},
 		{Path: "internal/storebridge/storeops", Pure: true, May: []string{"store", "internal/storebridge"}},
 		{Path: "internal/schedtable", May: []string{"internal/threshold"}},
+		{Path: "internal/objective", Pure: true, May: []string{"internal/threshold"}},
 		{Path: "internal/attention", May: []string{"internal/schedtable"}},
-		{Path: "store", Pure: true, May: []string{"dag", "internal/attention", "internal/schedtable", "internal/auditfilter", "internal/chainid", "internal/closed", "internal/format", "internal/quota", "internal/storebridge", "internal/threshold"}},
-		{Path: "internal/runspec", Pure: true, May: []string{"store", "internal/storebridge/..."}},
+		{Path: "store", Pure: true, May: []string{"internal/objective", "dag", "internal/attention", "internal/schedtable", "internal/auditfilter", "internal/chainid", "internal/closed", "internal/format", "internal/quota", "internal/storebridge", "internal/threshold"}},
+		{Path: "internal/runspec", Pure: true, May: []string{"internal/objective", "store", "internal/storebridge/..."}},
 		{Path: "internal/workflow/retryplan", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
 		{Path: "internal/setting", Pure: true},
@@ -206,7 +208,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/notify/mail", May: []string{"internal/notify"}},
 		{Path: "internal/notify/webhook", May: []string{"internal/notify"}},
 		{Path: "internal/taskinfo", May: []string{"store"}},
-		{Path: "internal/alerting", May: []string{"internal/notify/webhook", ".", "records", "store", "internal/bridge", "internal/dispatch", "internal/node", "internal/node/failing", "internal/node/replica", "internal/notify", "internal/site/sitestatus", "internal/storebridge/..."}},
+		{Path: "internal/alerting", May: []string{"internal/objective", "internal/notify/webhook", ".", "records", "store", "internal/bridge", "internal/dispatch", "internal/node", "internal/node/failing", "internal/node/replica", "internal/notify", "internal/site/sitestatus", "internal/storebridge/..."}},
 		{Path: "console", May: []string{"internal/alerting", "internal/notify/webhook", "internal/runchange", "internal/dispatch", "internal/memlimit", "internal/storebridge/...", "internal/lintgroup", "internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr", "internal/telemetry"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/stackdump", "worker", "internal/node", "internal/workerbridge", "internal/bridge", "internal/node/workflowops", "internal/schedule/reconcile", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},

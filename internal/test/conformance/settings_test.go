@@ -4,6 +4,7 @@ package conformance
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"os"
 	"slices"
@@ -77,6 +78,23 @@ func TestClient_SendsEveryRunOption(t *testing.T) {
 				f.Errorf("%s: got %s, want %s and not the defaults", task, got, want)
 			}
 		}
+	})
+}
+
+func TestWorker_DeclaresObjective(t *testing.T) {
+	conformIn(t, []string{syncPython}, func(f *fixture) {
+		s := newSettings()
+		s.Tasks["all"] = object{"expect_within": "10m", "expect_tolerate": 0.02, "expect_every": "2h"}
+		s.Tasks["strict"] = object{"expect_tolerate": 0}
+		f.startNode()
+		f.sendThroughPython(s)
+
+		var got []string
+		for _, status := range apitest.Root.Node(f.s).Objectives.Statuses() {
+			o := status.Target
+			got = append(got, fmt.Sprint(status.Task, " ", time.Duration(o.Within), o.Tolerate, time.Duration(o.Every)))
+		}
+		apitest.WantLines(f.T, "objectives", got, "all 10m0s 0.02 2h0m0s", "strict 0s 0 0s")
 	})
 }
 

@@ -110,7 +110,7 @@ func drawRun(rnd *rand.Rand, queue string) []scheduler.RunOption {
 	case 3:
 		add(1, scheduler.At(time.Now().Add(upTo(rnd, time.Second))))
 	}
-	return append(opts, drawFields(rnd, runspec.AllFields))
+	return append(opts, drawFields(rnd, runspec.FieldsFor(runspec.OnRun)))
 }
 
 func drawRate(rnd *rand.Rand) scheduler.Rate {

@@ -85,6 +85,12 @@ class TaskOptions(RunOptions, total=False):
 
     unique: str
     """Allows one unfinished run of the task with this key."""
+    expect_within: Duration
+    """Objective of the task: time in which a run should succeed after it is first due. No deadline by default."""
+    expect_tolerate: float
+    """Objective of the task: share of its runs that may fail, expire or be late. Defaults to 0 if another expect option is set."""
+    expect_every: Duration
+    """Objective of the task: longest normal time between two successes. No limit by default."""
 
 
 class EnqueueOptions(RunOptions, total=False):

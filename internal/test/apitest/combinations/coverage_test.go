@@ -29,7 +29,7 @@ func notDrawn(reason string) guarantee   { return guarantee{reason: reason, notD
 func everySeed(checker string) guarantee { return guarantee{checker: checker, always: true} }
 
 // onlineCheckers report violations while a seed runs, unlike traceCheckers.
-var onlineCheckers = []string{"errors", "fairness", "finish", "found", "gates", "halt", "indexes", "quotas", "settings", "unique"}
+var onlineCheckers = []string{"errors", "fairness", "finish", "found", "gates", "halt", "indexes", "objectives", "quotas", "settings", "unique"}
 
 const (
 	noEffect   = "it must not change scheduling, so all other checkers apply"
@@ -66,6 +66,7 @@ var guarantees = map[string]guarantee{
 	"FromTask": notDrawn("it only selects the values for ChangeRuns, which is drawn with values of its own"),
 	"Requires": checkedBy("placement"), "Uses": checkedBy("placement"),
 	"Preemptible": checkedBy("contexts"),
+	"Expect":      everySeed("objectives"),
 	"StartWithin": checkedBy("fairness"),
 
 	// Step options.

@@ -64,7 +64,7 @@ const defaultRetention = 1000 * time.Hour
 
 // handlers returns the handlers of a process.
 func (w *world) handlers(p *process) []scheduler.Option {
-	var defaults []scheduler.RunOption
+	defaults := w.objectiveOptions()
 	if w.taskDefaults {
 		defaults = append(defaults, scheduler.RetainFailed(defaultRetention))
 	}

@@ -123,7 +123,7 @@ func settingFields[T any]() (names []string, values [][]any) {
 
 // runOptionNames lists every run option in a fixed order.
 func runOptionNames() (names []string) {
-	for _, f := range runspec.AllFields {
+	for _, f := range runspec.FieldsFor(runspec.OnRun) {
 		if !slices.Contains(setInGo, f.Name) {
 			names = append(names, f.Name)
 		}

@@ -150,6 +150,7 @@ func (w *world) play() {
 	w.list()
 	w.checkLookups()
 	w.checkReplies()
+	w.checkObjectives()
 	w.locked(func() {
 		for _, name := range slices.Sorted(maps.Keys(traceCheckers)) {
 			traceCheckers[name](w)

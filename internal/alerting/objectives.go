@@ -1,0 +1,18 @@
+package alerting
+
+// isReplaced reports whether a guesses about a task whose objective judges the same runs.
+//
+// The other replaced alerts are never raised: Health reports such warnings as notices, and the
+// findings about queues and signals omit those tasks.
+func (in *Input) isReplaced(a *Alert) bool {
+	task := a.Values.Task
+	switch {
+	case a.Values.Site != "": // its names are not the hub's
+		return false
+	case a.Kind == "cause", a.Kind == "ticks", a.Kind == "job" && a.Values.Retrying == 0:
+		return in.Objectives.CoversFailures(task)
+	case a.Kind == "job", a.Kind == "no_worker", a.Kind == "health" && a.problem().Guessed():
+		return in.Objectives.CoversDelays(task)
+	}
+	return false
+}

@@ -1,0 +1,24 @@
+package storebridge
+
+import (
+	"iter"
+
+	"github.com/escapement-go/scheduler/internal/objective"
+)
+
+// Objectives reads the facts about the tasks that have an objective. It is valid only under the
+// state's lock.
+type Objectives interface {
+	Len() int
+	Tasks() iter.Seq[string] // in no order
+
+	// Summary returns a task's summary, or nil if it has no objective. It must not be modified or retained.
+	Summary(task string) *objective.Summary
+
+	// Facts returns a copy of the facts about a task at the given time. It is zero if the task has no objective.
+	Facts(task string, wall, elapsed int64) objective.Facts
+
+	// Dropped reports whether the task's last process has had a successor without it since the
+	// given elapsed time. A process that is only down has none.
+	Dropped(task string, since int64) bool
+}

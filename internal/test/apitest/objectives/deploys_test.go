@@ -1,0 +1,159 @@
+package objectives_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// deployer returns a function that replaces a single node with another release.
+func deployer(t *testing.T, always ...scheduler.Option) func(...scheduler.Option) *scheduler.Scheduler {
+	t.Helper()
+	always = append(always, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("node"))
+	var s *scheduler.Scheduler
+	return func(opts ...scheduler.Option) *scheduler.Scheduler {
+		if s != nil {
+			apitest.Shutdown(t, s)
+		}
+		s = apitest.Start(t, append(opts, always...)...)
+		return s
+	}
+}
+
+func TestLongDeploy_AppliesObjectiveToStoredRuns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		deploy := deployer(t)
+		s := deploy(scheduler.WithFunc(charge, follow))
+		apitest.Enqueue(t, s, charge, script{Fails: true})
+		time.Sleep(time.Second)
+		apitest.NoError(t, s.PauseQueue(t.Context(), scheduler.DefaultQueue))
+		apitest.Enqueue(t, s, charge, script{})
+		time.Sleep(30 * minute)
+
+		s = deploy(expecting(scheduler.Objective{Within: hour, Every: 20 * minute}))
+		wantMet(t, s, minute, "with old failures and no success")
+		s = deploy(expecting(tenMinutes))
+		wantMissed(t, s, 2*check, "with a shorter deadline", "paused")
+		s = deploy(expecting(scheduler.Objective{Within: hour}))
+		wantMet(t, s, 2*check, "with the longer one again")
+		wantMissed(t, s, 30*minute, "after that has passed too")
+
+		s = deploy(scheduler.WithFunc(charge, follow))
+		wantMet(t, s, 0, "without an objective")
+		apitest.WantEqual(t, "objectives", listObjectives(t, s, console.Scope{}), []objectiveRow{})
+	})
+}
+
+func TestLongRestart_KeepsMissesAndProblem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var p pager
+		deploy := deployer(t, expecting(tenMinutes), p.option())
+		_, _ = apitest.Enqueue(t, deploy(), charge, script{Fails: true}).Wait(t.Context())
+
+		s := deploy() // before any check
+		wantMissed(t, s, 3*minute, "after a restart", "card declined")
+		p.want(t, "after the failure", "firing: charge misses its objective")
+
+		s = deploy()
+		wantMissed(t, s, 0, "right after another restart", "card declined")
+		time.Sleep(10 * minute)
+		p.want(t, "after that restart")
+
+		apitest.Enqueue(t, s, charge, script{})
+		time.Sleep(10 * minute)
+		p.want(t, "after a success", "resolved: charge misses its objective")
+	})
+}
+
+func TestLongDeploy_EndsObjectiveOfDroppedTask(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		deploy := deployer(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+		often := expecting(scheduler.Objective{Every: 5 * minute})
+		deploy(often)
+
+		s := deploy()
+		wantMet(t, s, 8*minute, "soon after it was dropped")
+		wantMet(t, s, hour, "later")
+		apitest.WantEqual(t, "objectives", listObjectives(t, s, console.Scope{}), []objectiveRow{{Task: "charge", Every: "5m0s", State: "inactive"}})
+
+		s = deploy(often)
+		wantMet(t, s, 4*minute, "after it returned")
+		wantMissed(t, s, 2*minute, "without a success since", "enqueued")
+	})
+}
+
+func TestLongUpgrade_StoresObjectiveFromLevel10(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		deploy := deployer(t, expecting(tenMinutes))
+		s := deploy(apitest.WithMaxLevel(store.Level9))
+		apitest.Enqueue(t, s, charge, script{Fails: true})
+		apitest.Enqueue(t, s, charge, script{Snoozes: true})
+		wantMet(t, s, 15*minute, "at level 9")
+		apitest.WantEqual(t, "objectives", listObjectives(t, s, console.Scope{}), []objectiveRow{})
+
+		s = deploy()
+		wantMet(t, s, 5*minute, "after the upgrade")
+		wantMissed(t, s, 7*minute, "a deadline after its last attempt at level 9", "1 of 1 runs")
+	})
+}
+
+func TestLongRemoteWorker_DeclaresObjectiveThatOutlivesIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithTasks("charge"))
+		partition := remotetest.StartWorker(t, s, expecting(tenMinutes))
+		apitest.Wait(t, apitest.Enqueue(t, s, charge, script{}))
+
+		partition(true)
+		time.Sleep(5 * minute)
+		apitest.Enqueue(t, s, charge, script{})
+		wantMissed(t, s, 10*minute+2*check, "without the worker", "worker")
+		partition(false)
+		wantMet(t, s, 10*minute, "after it returned")
+	})
+}
+
+func TestLongFailover_NeitherPagesNorResolves(t *testing.T) {
+	var p pager
+	opts := func(string) []scheduler.Option {
+		return []scheduler.Option{expecting(scheduler.Objective{Within: minute, Every: hour}), p.option()}
+	}
+	apitest.RunSimCluster(t, opts, func(w *apitest.SimCluster) {
+		t := w.T
+		apitest.Enqueue(t, w.Nodes[w.Leader()], charge, script{Takes: 5 * time.Second})
+		first := w.Leader()
+		w.Isolate(first)
+		time.Sleep(2 * minute)
+		w.Net.Heal()
+		for id, s := range w.Nodes {
+			wantMet(t, s, check, "on "+id+" after a failover")
+		}
+
+		apitest.Enqueue(t, w.Nodes[w.Leader()], charge, script{Fails: true})
+		time.Sleep(2 * minute)
+		follower := w.Nodes[w.Followers()[0]]
+		if rows := listObjectives(t, follower, console.Scope{}); len(rows) != 1 || rows[0].State != "missed" || rows[0].Missed != 1 {
+			t.Errorf("a follower lists %+v", rows)
+		}
+
+		w.Kill(w.Leader())
+		for range 120 {
+			wantMissed(t, follower, time.Second, "during a failover", "card declined")
+		}
+
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		var statuses []string
+		for _, n := range p.received {
+			if n.Alert.Values.Problem == "objective_missed" {
+				statuses = append(statuses, n.Status)
+			}
+		}
+		apitest.WantLines(t, "notifications", statuses, "firing")
+	})
+}
