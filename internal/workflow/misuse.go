@@ -42,10 +42,16 @@ func (t *StepTracker) recordMisuseLocked(ctx context.Context) {
 // for a fixed release, as after a mismatch. If the handler got the error instead, it could
 // start cleanup, or succeed without the step.
 //
-// The steps declared so far are stored first, so that a cancellation still runs their cleanup.
+// The attempt is abandoned like a replay. That stores its inline results and cleanup steps, but
+// starts no buffered step, since the handler may not have reached that step's Undo.
 func (t *StepTracker) Refuse(ctx context.Context, refusal error) error {
-	if err := t.withLock(ctx, t.flushLocked); err != nil {
-		return err
-	}
-	return t.AbortMismatch(refusal)
+	return t.locked(ctx, func(logCtx context.Context) error {
+		if err := logCtx.Err(); err != nil {
+			return err
+		}
+		if t.probe != nil || t.exited { // nothing is left to store
+			return replayMismatchError(refusal.Error())
+		}
+		return t.abandonReplayLocked(replayStopsRun, refusal)
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"database/sql/driver"
+	"errors"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -162,6 +163,10 @@ var paymentCalls = map[string]func(context.Context, wage) error{
 	"ContinueAsNew": payroll.ContinueAsNew,
 }
 
+func reportsIncompatible(s *scheduler.Scheduler) bool {
+	return slices.ContainsFunc(apitest.Root.Node(s).Health().Problems, func(p health.Problem) bool { return p.Kind == "workflow_incompatible" })
+}
+
 func TestLongWorkflow_RefusedInputWaitsForFix(t *testing.T) {
 	for name, pay := range paymentCalls {
 		for _, host := range []string{"node", "remote worker"} {
@@ -183,8 +188,7 @@ func TestLongWorkflow_RefusedInputWaitsForFix(t *testing.T) {
 					}
 
 					apitest.WantLines(t, "effects before the fix", o.effects.Take(), "reserve")
-					reported := slices.ContainsFunc(apitest.Root.Node(s).Health().Problems, func(p health.Problem) bool { return p.Kind == "workflow_incompatible" })
-					apitest.WantEqual(t, "reported", reported, true)
+					apitest.WantEqual(t, "reported", reportsIncompatible(s), true)
 
 					o.fixed.Store(true)
 					time.Sleep(10 * time.Minute)
@@ -207,6 +211,86 @@ func TestWorkflow_CanceledAfterRefusalRunsEarlierCleanup(t *testing.T) {
 				apitest.NoError(t, s.Cancel(t.Context(), id))
 				time.Sleep(time.Minute)
 				apitest.WantLines(t, "effects", o.effects.Take(), "reserve", "release")
+			})
+		})
+	}
+}
+
+// A payment must not start before its Undo is stored, or a cancellation would not reverse it.
+func TestWorkflow_RefusalStartsNoStepWithoutItsUndo(t *testing.T) {
+	for _, refused := range []string{"Undo", "step before the Undo"} {
+		for _, ending := range []string{"canceled", "fixed"} {
+			t.Run(refused+"/"+ending, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					var o payOffice
+					hire := scheduler.NewJob[int]("hire", apitest.Untimed, oneTry)
+					s := apitest.Start(t, withEdition(true, append(o.handlers(nil), scheduler.WithFunc(hire, func(ctx context.Context, _ int) error {
+						inputs := map[string]wage{}
+						if !o.fixed.Load() {
+							inputs[refused] = lossyWage
+						}
+						paid := payWage.Step(ctx, "advance", intactWage)
+						booked := payWage.Step(ctx, "book", inputs["step before the Undo"], scheduler.Needs(paid))
+						payWage.Step(ctx, "reverse", inputs["Undo"], scheduler.Needs(paid), scheduler.Undo())
+						return apitest.ErrOf(booked.Wait(ctx))
+					}))...)...)
+					id := apitest.Enqueue(t, s, hire, 1).ID()
+					time.Sleep(2 * time.Minute)
+					apitest.WantLines(t, "effects while refused", o.effects.Take())
+					apitest.WantEqual(t, "reported", reportsIncompatible(s), true)
+
+					if ending == "canceled" {
+						apitest.NoError(t, s.Cancel(t.Context(), id))
+						time.Sleep(time.Minute)
+						apitest.WantLines(t, "effects", o.effects.Take())
+						apitest.WantState(t, s, id, scheduler.Canceled)
+						return
+					}
+					o.fixed.Store(true)
+					time.Sleep(10 * time.Minute)
+					apitest.WantLines(t, "effects", o.effects.Take(), "pay 100", "pay 0")
+					apitest.WantState(t, s, id, scheduler.Succeeded)
+				})
+			})
+		}
+	}
+}
+
+func TestWorkflow_RefusalKeepsInlineStepInProgress(t *testing.T) {
+	starters := map[string]func(context.Context, func(context.Context) (int, error)) (wait func() error){
+		"branch": func(ctx context.Context, f func(context.Context) (int, error)) func() error {
+			branch := scheduler.Go(ctx, "branch", f)
+			return func() error { return apitest.ErrOf(branch.Wait(ctx)) }
+		},
+		"goroutine": func(ctx context.Context, f func(context.Context) (int, error)) func() error {
+			done := make(chan error, 1)
+			go func() { done <- apitest.ErrOf(f(ctx)) }()
+			return func() error { return <-done }
+		},
+	}
+	for name, start := range starters {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var o payOffice
+				s := apitest.Start(t, withEdition(true, o.handlers(func(ctx context.Context, w wage) error {
+					wait := start(ctx, func(ctx context.Context) (int, error) {
+						return scheduler.Step(ctx, "transfer", func(context.Context) (int, error) {
+							o.effects.Add("transfer")
+							time.Sleep(3 * time.Second)
+							return 1, nil
+						})
+					})
+					if err := scheduler.Sleep(ctx, "delay", time.Second); err != nil {
+						return err
+					}
+					return errors.Join(apitest.ErrOf(payWage.Step(ctx, "pay", w).Wait(ctx)), wait())
+				})...)...)
+				id := apitest.Enqueue(t, s, payroll, wage{}).ID()
+				time.Sleep(2 * time.Minute)
+				o.fixed.Store(true)
+				time.Sleep(10 * time.Minute)
+				apitest.WantLines(t, "effects", o.effects.Take(), "reserve", "transfer", "pay 105")
+				apitest.WantState(t, s, id, scheduler.Succeeded)
 			})
 		})
 	}
