@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/inputlimit"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -143,7 +144,11 @@ func (s *service) readDefaults(asJSON map[string]string, records []byte, year ui
 	if year > math.MaxUint16 {
 		return nil, fmt.Errorf("edition must be a year, got %d: %w", year, scheduler.ErrInvalid)
 	}
-	set := &store.SetDefaults{Tasks: sent.Tasks, Edition: cmp.Or(sent.Edition, uint16(year)), CountsCanceled: sent.CountsCanceled}
+	if len(records) == 0 {
+		sent.Edition, sent.CountsCanceled = uint16(year), edition.Edition(year).Has(edition.CanceledHandlersCount)
+	}
+
+	set := &store.SetDefaults{Tasks: sent.Tasks, Edition: sent.Edition, CountsCanceled: sent.CountsCanceled}
 	size := 0 // of the options so far, which can be far larger than their JSON
 	for _, task := range slices.Sorted(maps.Keys(asJSON)) {
 		opts, err := parseRunOptions(asJSON[task], runspec.OnTask)

@@ -1,4 +1,4 @@
-"""The rule of an edition that applies to a Python worker."""
+"""The rule of an edition that a Python worker enforces itself."""
 
 from collections.abc import Mapping
 

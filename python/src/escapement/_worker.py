@@ -92,7 +92,8 @@ class Worker:
         prune: Delete the schedules and queue settings of app that this worker does not declare.
         tracer_provider: An OpenTelemetry provider that records a span for each attempt.
         edition: The year of an edition; the only one is 2027. Each task then needs timeout,
-            heartbeat_timeout or total_timeout. timeout=None counts, and sets no limit.
+            heartbeat_timeout or total_timeout. timeout=None counts, and sets no limit. A canceled
+            handler also counts toward limits and overlap policies until it returns.
     """
 
     def __init__(

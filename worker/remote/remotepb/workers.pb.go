@@ -1334,8 +1334,9 @@ type OpenRequest struct {
 	// If workers disagree, app, generation and last decide; see docs/workers.md.
 	Defaults       map[string]string `protobuf:"bytes,30,rep,name=defaults,proto3" json:"defaults,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	DefaultRecords []byte            `protobuf:"bytes,31,opt,name=default_records,json=defaultRecords,proto3" json:"default_records,omitempty"` // replaces defaults with an encoded command; Go workers only
-	// The year of the worker's edition, or 0. It is only listed and linted: the worker itself
-	// refuses a task without a timeout. See docs/editions.md.
+	// The year of the worker's edition, or 0. From 2027 on, a canceled attempt counts toward
+	// limits until it is reported. The worker itself refuses a task without a timeout. See
+	// docs/editions.md.
 	Edition       uint32       `protobuf:"varint,32,opt,name=edition,proto3" json:"edition,omitempty"`
 	PreviousExit  *ProcessExit `protobuf:"bytes,40,opt,name=previous_exit,json=previousExit,proto3" json:"previous_exit,omitempty"` // optional; ignored if it is invalid or the cluster cannot store it
 	unknownFields protoimpl.UnknownFields
