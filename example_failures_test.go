@@ -333,3 +333,14 @@ func ExampleScheduler_Resolve() {
 	// resolve: <nil>
 	// TX-4711 <nil>
 }
+
+func ExampleExpect() {
+	sendMail := scheduler.NewJob[string]("mail", scheduler.Timeout(time.Minute),
+		scheduler.Expect(scheduler.Objective{Within: 10 * time.Minute, Tolerate: 0.02, Every: 2 * time.Hour}))
+
+	// Health reports "objective_missed" if clearly more than 2% of the mails fail or take
+	// over ten minutes, or if none is sent for two hours.
+	_, err := scheduler.New(scheduler.WithEdition(2027), scheduler.WithoutDataDir(), scheduler.WithFunc(sendMail, func(context.Context, string) error { return nil }))
+	fmt.Println(err)
+	// Output: <nil>
+}
