@@ -36,6 +36,10 @@ type RunChanges struct {
 	// Differences counts the changed runs by old and new value, in a text for display such as
 	// "timeout: 1s -> 5m0s". It has at most 50 entries.
 	Differences map[string]int `json:"differences,omitempty"`
+
+	// Warnings describes effects that are probably unintended, each with its remedy: a run moves to
+	// another queue while a run with the same limited key is active. It has at most ten entries.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // ChangeRuns changes the options of the pending and failed runs that match f, including steps

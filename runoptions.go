@@ -290,6 +290,9 @@ func Timeout(d time.Duration) RunOption {
 // By default the attempt continues, and its result is accepted if the worker
 // reconnects before the run is reassigned. A worker cannot distinguish a partition
 // from a cluster outage, so an outage also stops exclusive runs.
+//
+// If the run is canceled or exceeds its [TotalTimeout], its retry, or that of its workflow,
+// waits up to ten minutes for the handler to return. The retry's deadlines start afterward.
 func Exclusive() RunOption {
 	return runOption(func(s *runSettings) { s.spec.Exclusive = true })
 }

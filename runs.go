@@ -114,6 +114,10 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 // Unless its schedule allows overlap, a retried run waits for the schedule's active run,
 // even under [OverlapReplace]. Deleting the schedule cancels the waiting run.
 //
+// A canceled or failed run may stay unfinished while its handler stops or its cleanup runs; see
+// [Scheduler.Cancel]. RetryNow then only skips the backoff of its steps, and returns [ErrConflict]
+// if none is in backoff. [Scheduler.Await] the run first.
+//
 // Errors: [ErrNotFound]; [ErrConflict] if the run is running, succeeded or was
 // compensated, or if retention may have deleted some of its steps; ErrConflict if an
 // AtMostOnce step that may have had its effect would repeat, or StrictRetry refuses the
@@ -215,16 +219,39 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 // It skips [Undo] and [Finally] steps, which must be canceled individually. A step
 // whose parent also matches is canceled with the parent and not counted.
 //
+// Runs that are enqueued during the call, such as the successors of running jobs, may remain.
+// It then logs a warning. To stop such chains, pause their queue or tenant, and let the running
+// jobs end first.
+//
 // Errors: [ErrInvalid] if f has no condition besides Limit, and those of
 // [Scheduler.Runs] and [Scheduler.Cancel].
 func (s *Scheduler) CancelMany(ctx context.Context, f RunFilter) (int, error) {
-	unfinished := []RunState{Scheduled, Ready, Assigned, Running, Blocked}
-	return changeMany(ctx, s, f, unfinished, "cancel", (*node.RunService).CancelBatches, s.Cancel, func(r *Run) bool {
+	n := componentsOf(s).node
+	skipped := func(r *Run) bool {
 		return r.State.Final() || r.Undo || r.Finally ||
-			r.Step != "" && componentsOf(s).node.Runs.EndsWithAncestor(store.RunID(r.Parent), func(run *store.Run) bool {
-				return f.query(componentsOf(s).node.Replica.Now()).Matches(run)
-			})
+			r.Step != "" && n.Runs.EndsWithAncestor(store.RunID(r.Parent), func(run *store.Run) bool { return f.query(n.Replica.Now()).Matches(run) })
+	}
+
+	var began int64
+	selected := 0
+	order := func(r *node.RunService, ctx context.Context, runs iter.Seq2[node.BulkRun, error], size node.BulkSize) iter.Seq2[[]store.RunID, error] {
+		began, _ = n.Replica.Now()
+		return r.CancelBatches(ctx, runs, size)
+	}
+	unfinished := []RunState{Scheduled, Ready, Assigned, Running, Blocked}
+	done, err := changeMany(ctx, s, f, unfinished, "cancel", order, s.Cancel, func(r *Run) bool {
+		if skipped(r) {
+			return true
+		}
+		selected++
+		return false
 	})
+
+	reachedLimit := f.Limit > 0 && selected >= f.Limit
+	if err == nil && !reachedLimit && !f.hasEmptyList() {
+		n.ReportSurvivors(ctx, *f.query(n.Replica.Now()), began, func(r *store.Run) bool { return skipped(new(s.view(r))) })
+	}
+	return done, err
 }
 
 // changeMany calls change for each run that matches f, and returns the number changed.

@@ -50,6 +50,9 @@ func (pl *proposalPlanner) planRunChange(ctx context.Context, p *Proposal) error
 	for _, left := range preview.Left {
 		p.Evidence = append(p.Evidence, Fact{"skipped: " + left.Reason, formatCount(left.N)})
 	}
+	for _, w := range preview.Warnings {
+		p.Evidence = append(p.Evidence, Fact{"warning", w.Text})
+	}
 	return nil
 }
 
@@ -87,6 +90,9 @@ func (ca *proposalApplier) changeRuns(ctx context.Context, p *Proposal, by strin
 	outcome = fmt.Sprintf("%d changed", op.Done)
 	if op.Left != nil {
 		outcome += describeSkipped(*op.Left)
+	}
+	if op.Warnings != nil {
+		outcome += "; warning: " + (*op.Warnings)[0].Text // a proposal must fit in a record
 	}
 	return outcome, err
 }

@@ -57,6 +57,7 @@ type Preview struct {
 
 	Differences []optionDifference `json:"differences,omitempty"` // of a change: the old and new values, up to 50
 	Outdated    []outdatedOptions  `json:"outdated,omitempty"`    // of a retry: up to ten tasks whose runs need a change first, from a sample
+	Warnings    []Warning          `json:"warnings,omitempty"`    // of a change: the unintended effects that it would have now
 
 	Schedules []string `json:"schedules,omitempty"` // IDs of up to five affected schedules
 
@@ -115,7 +116,7 @@ type Operation struct {
 
 	Options  string       `json:"options,omitempty"`  // of a change, such as from_task=timeout
 	Left     *[]LeftAlone `json:"left,omitempty"`     // of a change that has ended: the skipped runs, by reason
-	Warnings *[]Warning   `json:"warnings,omitempty"` // only in the response that starts it
+	Warnings *[]Warning   `json:"warnings,omitempty"` // about the request, only in the response that starts it; about the result, once it has ended
 
 	// The lists are pointers, so that the type stays comparable.
 }

@@ -123,6 +123,8 @@ func (op *bulkOperation) finish(err error) {
 }
 
 func (b *bulkOperationRunner) applyAll(op *bulkOperation, f runMatcher) error {
+	requested := f
+	began, _ := internals.Node(b.sched).Replica.Now()
 	if started := op.state.Began.Add(time.Millisecond); f.To.IsZero() || f.To.After(started) {
 		f.To = started // exclude runs enqueued after the start
 	}
@@ -139,7 +141,25 @@ func (b *bulkOperationRunner) applyAll(op *bulkOperation, f runMatcher) error {
 	}
 
 	batches := bulkActions[op.state.Action].order(internals.Node(b.sched).Runs, op.ctx, selected, node.BulkSize{Batch: op.batchSize})
-	return applyBatches(b, op, batches, func(ids []store.RunID) (int, error) { return b.change(op, ids) })
+	err := applyBatches(b, op, batches, func(ids []store.RunID) (int, error) { return b.change(op, ids) })
+	if err == nil && op.state.Action == "cancel" && !f.matchesNothing {
+		b.reportSurvivors(op, &requested, began)
+	}
+	return err
+}
+
+// reportSurvivors adds a warning to a bulk cancel if runs still match its filter.
+func (b *bulkOperationRunner) reportSurvivors(op *bulkOperation, f *runMatcher, began int64) {
+	text := internals.Node(b.sched).ReportSurvivors(op.ctx, *internals.Query(b.sched, &f.RunFilter), began, func(run *store.Run) bool {
+		r := internals.Run(b.sched, run)
+		return !f.matches(&r) || skipReason(op.state.Action, b.sched, &r, f, op.states) != ""
+	})
+	if text == "" {
+		return
+	}
+	op.mu.Lock()
+	defer op.mu.Unlock()
+	op.state.Warnings = &[]Warning{{"runs_remain", text}}
 }
 
 // applyBatches calls change, which returns how many items it changed, for each batch.

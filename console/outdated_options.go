@@ -77,6 +77,9 @@ func (p *Preview) warnings() (list []Warning) {
 
 func (o Operation) withWarnings(list []Warning) Operation {
 	if len(list) > 0 {
+		if o.Warnings != nil { // it has ended already
+			list = append(list, *o.Warnings...)
+		}
 		o.Warnings = &list
 	}
 	return o

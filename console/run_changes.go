@@ -68,8 +68,16 @@ func (h *runHTTPHandler) change(q *apiRequest, in changeRunInput) (Run, error) {
 		err = fmt.Errorf(message.RunNotChanged+": %w", refusal, scheduler.ErrConflict)
 	}
 	run, err := reloadRun(q, h.sched, in.ID, err)
-	run.Warnings = warnings.list
+	run.Warnings = append(warnings.list, changeWarnings(op.Counts())...)
 	return run, err
+}
+
+// changeWarnings returns the warnings about the effect of a change.
+func changeWarnings(counts runchange.Counts) (list []Warning) {
+	for _, text := range counts.Warnings {
+		list = append(list, Warning{"key_moved", text})
+	}
+	return list
 }
 
 func (in *changeRunsInput) target(*apiHandlers, *apiRequest) (Target, error) {
@@ -145,7 +153,7 @@ func (h *bulkActionHTTPHandler) previewChange(q *apiRequest, filter runsFilter, 
 	}
 
 	counts := op.Counts()
-	out.Will = counts.Changed
+	out.Will, out.Warnings = counts.Changed, changeWarnings(counts)
 	for _, d := range sortedCounts(counts.Differences) {
 		out.Differences = append(out.Differences, optionDifference{d.N, d.Reason})
 	}
@@ -205,7 +213,9 @@ func (h *bulkActionHTTPHandler) startChange(q *apiRequest, id scheduler.RunID, i
 
 		op.mu.Lock()
 		defer op.mu.Unlock()
-		op.state.Left = new(append([]LeftAlone{}, sortedCounts(changer.Counts().Skipped)...))
+		counts := changer.Counts()
+		op.state.Left = new(append([]LeftAlone{}, sortedCounts(counts.Skipped)...))
+		op.state.Warnings = op.state.withWarnings(changeWarnings(counts)).Warnings
 		return err
 	})
 }

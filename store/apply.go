@@ -34,6 +34,7 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 	s.events = s.events[:0]
 	s.admission.changes = s.admission.changes[:0]
 	s.finalizer.batched = 0
+	s.taskDefaultsTable.rescoped = nil
 	s.expireStopping()
 	if s.meta.Legacy != nil && b.Level >= Level2 {
 		legacyCommandHandler{s}.finishMigration()

@@ -386,7 +386,7 @@ func (h *attemptCommandHandler) yield(y *Yield) Result {
 	r := h.runs.leasedRun(y.Run, y.Fence)
 	if r == nil {
 		if stopping := h.queues.stopping.byFence[y.Fence]; stopping != nil && stopping.ID == y.Run && !y.Back {
-			h.finalizer.releaseStopping(stopping)
+			h.finalizer.yieldStopping(stopping)
 		}
 		return Result{Code: CodeStale, Run: y.Run}
 	}

@@ -144,8 +144,8 @@ func (h *enqueueCommandHandler) expedite(r *Run) Result {
 		return Result{Code: CodeOutdated, Run: r.ID} // the next call handles the rest
 	case n > 0:
 		return Result{}
-	case r.State != Scheduled:
-		return alreadyStarted(r)
+	case h.refusesRetry(r):
+		return retryRefusal(r)
 	case h.timeUntilDue(r) <= 0 && h.meta.Leap == nil && format.RetryKeepsPlace.Open(h): // a leap may hold due runs
 		h.restartTotalTimeout(r)
 		return Result{}
@@ -167,6 +167,18 @@ func (h *enqueueCommandHandler) expedite(r *Run) Result {
 	}
 	h.runs.publish(r, &n, EventRescheduled)
 	return Result{}
+}
+
+// refusesRetry reports whether the retry of the unfinished run r is rejected if it skips no backoff.
+func (h *enqueueCommandHandler) refusesRetry(r *Run) bool {
+	return r.State != Scheduled || r.Becomes().Final() && r.Becomes() != Succeeded && format.EndingRefusesRetry.Open(h)
+}
+
+func retryRefusal(r *Run) Result {
+	if r.State != Scheduled {
+		return alreadyStarted(r)
+	}
+	return Result{Code: CodeConflict, Run: r.ID, Text: "run is ending as " + r.Becomes().String() + ": retry it once its handlers and cleanup steps have finished"}
 }
 
 // restartTotalTimeout makes the total timeout of the due run r count from now, unless r has started.
@@ -243,6 +255,7 @@ func (h *enqueueCommandHandler) retryFinished(c *RunCommand, parent *WaitUpdate)
 		h.stepIndex.ensure(n.ID)
 	}
 	n.More.setStartDeadline(n.Spec, n.Due)
+	h.finalizer.suspendDeadlines(&n)
 	switch {
 	case slices.Contains(parent.RenewDeadline, n.ID):
 	case slices.Contains(parent.KeepDeadline, n.ID): // it has passed
@@ -271,9 +284,6 @@ func (h *enqueueCommandHandler) retryFinished(c *RunCommand, parent *WaitUpdate)
 			h.finalizer.retryCleanup(&n)
 		}
 		return
-	}
-	if len(h.runs.queues.stopping.BlockingRetry(&n)) > 0 { // see releaseStopping
-		n.More.ExpireAt, n.More.EndBy = 0, 0
 	}
 	h.scheduleHandler.addRetriedRun(&n)
 	h.runs.publish(nil, &n, EventRescheduled)

@@ -49,6 +49,7 @@ func (s *State) deleteRuns(c *DeleteRuns) Result {
 		s.historySegmentTable.removeRow(s.historySegmentTable.segments[d.segment()], *d)
 		s.runTable.recent.add(d.ID) // invalidates the commands that carry its row
 		s.dirty.deleteRun(d, s.meta.Index)
+		s.noteFreedIDs(d.ID.millis())
 		s.dismissKeptNotice(d.ID)
 		s.dismissUnawaited(func(o OmittedStep) bool { return o.Run == d.ID })
 		s.unsettled.remove(d.ID)

@@ -124,6 +124,7 @@ func (h *enqueueCommandHandler) retryPaused(c *RunCommand) Result {
 
 	n := r.mutableCopy()
 	n.beginRetry(h.meta.Elapsed)
+	h.finalizer.suspendDeadlines(&n)
 	h.dismissKeptSteps(n.ID)
 	if !format.ChildDeadlines.Open(h) {
 		h.finalizer.keepChildDeadline(&n, r)

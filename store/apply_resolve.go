@@ -2,6 +2,7 @@ package store
 
 import (
 	"slices"
+	"time"
 
 	"github.com/escapement-go/scheduler/internal/format"
 )
@@ -51,13 +52,17 @@ func (f *runFinalizer) resolve(c *Resolve, by *Author) Result {
 	return Result{}
 }
 
-// replaceRow stores n, a mutable copy of c.Row, in place of that history row.
+// replaceRow stores n, a mutable copy of c.Row, in place of that history row. Its retention
+// restarts, so it goes to a segment without the runs that were left alone or changed earlier.
 func (f *runFinalizer) replaceRow(c *RunCommand, n *Run) {
 	n.Spec = f.specs.internSpec(n.Spec)
 	n.More.Home = c.Segment.Part + 1
 	retention := f.runs.retentionOf(n)
 	if n.Step != nil { // it depends on the workflow's options, which may be on disk
 		retention = f.history.segments[c.Segment].retention()
+	}
+	if format.RevisedSegments.Open(f) {
+		retention.revised = uint32(f.meta.Elapsed/int64(time.Hour)) + 1
 	}
 	f.history.removeRun(c.Segment, c.Row)
 	f.runs.rearchive(n, f.history.addRun(n, retention))

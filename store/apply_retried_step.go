@@ -96,8 +96,8 @@ func (s *State) CheckRetry(c *RunCommand) Result {
 			return Result{}
 		}
 	}
-	if r.State != Scheduled {
-		return alreadyStarted(r)
+	if s.enqueuer.refusesRetry(r) {
+		return retryRefusal(r)
 	}
 	return Result{}
 }

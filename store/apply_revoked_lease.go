@@ -17,8 +17,8 @@ import (
 // waits for its outcome. That is done only where the next run of its key must
 // wait too; see [State.BlocksKey].
 //
-// Limits and overlap policies must outlast the run, so a lease that they wait for is
-// recorded in the [stoppingTable]. The same events remove it from both places.
+// Limits, overlap policies and the retry of an exclusive run must outlast the run, so a lease
+// that they wait for is recorded in the [stoppingTable]. The same events remove it from both places.
 
 // StopTimeout is how long the scheduler waits for work to stop, in two situations:
 //

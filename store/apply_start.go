@@ -140,11 +140,13 @@ func (s *scheduledRunCreator) startRun(n *Schedule, w *Wait, start RunNow) {
 	if w.Kind == WaitManual && r.More.Nominal == 0 { // not a replacement created by a tick
 		fresh := s.newRun(n, start)
 		fresh.More.Steps = r.Steps() // keep its pause and signals
+		fresh.More.PriorFence = r.More.PriorFence
 		next.Spec, next.Input, next.Key, next.More = fresh.Spec, fresh.Input, fresh.Key, fresh.More
 		s.scheduleHandler.keepOverrides(&next, r, r.overridden())
 	}
 	next.More.setStartDeadline(next.Spec, next.Due)
 	next.setDeadline(next.Due)
+	s.finalizer.suspendDeadlines(&next)
 	s.runs.publish(r, &next, EventRescheduled)
 	n.Live = append(slices.Clip(n.Live), r.ID)
 }

@@ -2,22 +2,38 @@ package store
 
 import "github.com/escapement-go/scheduler/internal/format"
 
-// countStopping keeps the handler of r, whose lease has been revoked, counting toward its
-// limits and its schedule's overlap policy, if its worker has asked for that. n is the
-// record that replaced r. A waiting handler has no permit to keep.
+// countStopping lists the handler of r, whose lease has been revoked, if anything must wait for
+// it. n is the record that replaced r. The handler keeps counting toward its limits and its
+// schedule's overlap policy if its worker has asked for that, unless it is waiting and so has no
+// permit to keep. An exclusive handler also delays the retry that would repeat it.
 func (f *runFinalizer) countStopping(r, n *Run) {
 	ses := f.scheduleHandler.sessions.byID[r.Session]
-	if ses == nil || !ses.CountsCanceled || r.Place != PlaceHeld || !format.StoppingHandlers.Open(f) {
+	if ses == nil {
+		return
+	}
+	keepsPermit := ses.CountsCanceled && r.Place == PlaceHeld && format.StoppingHandlers.Open(f)
+	exclusive := r.Spec.Exclusive && r.Spec.Task != Locks && format.ExclusiveRetries.Open(f)
+	if !keepsPermit && !exclusive {
 		return
 	}
 
 	h := &Run{
-		ID: r.ID, Fence: r.Fence, Session: r.Session, State: Canceled, Key: r.Key, Clock: Elapsed, Due: f.after(int64(StopTimeout)),
-		Spec: &Spec{Queue: r.Spec.Queue, Tenant: r.Spec.Tenant, Exclusive: r.Spec.Exclusive && r.Step == nil},
-		More: &RunMore{Schedule: f.scheduleOfTree(r), TimedOut: n.More.TimedOut},
+		ID: r.ID, Fence: r.Fence, Session: r.Session, State: Canceled, Clock: Elapsed, Due: f.after(int64(StopTimeout)),
+		Place: PlaceYielded, Spec: &Spec{Exclusive: exclusive}, More: &RunMore{TimedOut: n.More.TimedOut},
 	}
-	if n.HoldsKey() { // it counts once, and its cleanup waits for the handler
-		h.Key = ""
+	if keepsPermit {
+		h.Place, h.Spec.Queue, h.Spec.Tenant, h.More.Schedule = PlaceHeld, r.Spec.Queue, r.Spec.Tenant, f.scheduleOfTree(r)
+		if !n.HoldsKey() { // otherwise it counts once, and its cleanup waits for the handler
+			h.Key = r.Key
+		}
+	}
+	if exclusive {
+		outermost := r
+		if r.Step != nil {
+			h.Step = &Step{Parent: r.Step.root()}
+			outermost = f.runs.LiveRun(h.Step.Parent)
+		}
+		h.More.Revived = outermost.revivals()
 	}
 	f.runs.queues.stopping.add(h)
 }
@@ -33,25 +49,58 @@ func (f *runFinalizer) scheduleOfTree(r *Run) string {
 	return r.More.Schedule
 }
 
+// suspendDeadlines removes the deadlines of the pending run r if it must wait for a canceled
+// handler. [runFinalizer.releaseStopping] restarts them. It modifies r.More in place.
+func (f *runFinalizer) suspendDeadlines(r *Run) {
+	if r.Step == nil && len(f.runs.queues.stopping.BlockingRetry(r)) > 0 {
+		r.More.ExpireAt, r.More.EndBy = 0, 0
+	}
+}
+
+// yieldStopping releases the permit of h, an entry of the [stoppingTable], for good.
+func (f *runFinalizer) yieldStopping(h *Run) {
+	f.removeStopping(h)
+	if h.Spec.Exclusive {
+		n := *h
+		n.Place, n.Key, n.Spec = PlaceYielded, "", &Spec{Exclusive: true}
+		n.More = &RunMore{TimedOut: h.More.TimedOut, Revived: h.More.Revived}
+		f.runs.queues.stopping.add(&n)
+	}
+}
+
 // releaseStopping ends the effect of h, an entry of the [stoppingTable] or nil.
 func (f *runFinalizer) releaseStopping(h *Run) {
 	if h == nil {
 		return
 	}
+	f.removeStopping(h)
+
+	for _, id := range retriesAwaiting(h) {
+		r := f.runs.LiveRun(id)
+		waited := r != nil && r.State == Scheduled && r.Due != Never && blocksRetry(h, r)
+		if !waited || len(f.runs.queues.stopping.BlockingRetry(r)) > 0 {
+			continue
+		}
+		n := r.mutableCopy()
+		if n.Step == nil { // see suspendDeadlines
+			from := max(f.elapsedAt(r.Clock, r.Due), f.meta.Elapsed)
+			n.More.setStartDeadline(n.Spec, from)
+			n.setDeadline(from)
+		}
+		f.runs.publish(r, &n, EventRescheduled)
+	}
+}
+
+func (f *runFinalizer) removeStopping(h *Run) {
 	queues := f.runs.queues
 	queues.stopping.remove(h)
+	if h.Place != PlaceHeld {
+		return
+	}
 	for _, name := range [...]string{h.Spec.Queue, TenantQueue(h.Spec.Tenant)} {
 		if q := queues.peek(name); len(q.resuming) > 0 {
 			queues.freed = append(queues.freed, q)
 		}
-	}
-
-	// The retry of an exclusive run has waited without deadlines.
-	if r := f.runs.LiveRun(h.ID); h.Spec.Exclusive && r != nil && r.State == Scheduled && r.Due != Never {
-		n, from := r.mutableCopy(), max(f.elapsedAt(r.Clock, r.Due), f.meta.Elapsed)
-		n.More.setStartDeadline(n.Spec, from)
-		n.setDeadline(from)
-		f.runs.publish(r, &n, EventRescheduled)
 	}
 }
 

@@ -42,8 +42,15 @@ func (t *taskDefaultsTable) storeTakeovers() {
 	}
 }
 
-func nextTakeover(s *State) (next int64) {
-	t := s.taskDefaultsTable
+// taskChanges implements storebridge.TaskChanges.
+type taskChanges struct{ s *State }
+
+func (c taskChanges) Rescoped() []string {
+	return slices.DeleteFunc(slices.Clone(c.s.taskDefaultsTable.rescoped), func(task string) bool { return !c.s.uniqueKeyTable.holdsSharedKey(task) })
+}
+
+func (c taskChanges) NextTakeover() (next int64) {
+	t := c.s.taskDefaultsTable
 	if len(t.contested) == 0 || !format.UnstartedRunsFollow.Open(t) {
 		return 0
 	}

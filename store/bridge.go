@@ -26,7 +26,7 @@ var _ = storebridge.Register(&storebridge.StoreOperations[State, Image, Run, Spe
 	},
 	WithUnreceived: func(s *State) iter.Seq[*Run] { return s.runTable.withUnreceived() },
 
-	NextTakeover: nextTakeover,
+	TaskChanges: func(s *State) storebridge.TaskChanges { return taskChanges{s} },
 	ReviewPlacements: func(s *State, presence func(uint64) storebridge.Presence) ([]storebridge.PlacementVerdict, bool) {
 		return s.sessionTable.reviewPlacements(presence)
 	},

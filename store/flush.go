@@ -132,6 +132,9 @@ type Meta struct {
 	// Runs that finished before it may have no record.
 	Dropped int64 `msg:"h,omitempty"`
 
+	// FreedIDs is the latest timestamp, in Unix ms, that the ID of a deleted run may have. Level 10.
+	FreedIDs int64 `msg:"fi,omitempty" json:",omitempty"`
+
 	// These fields require format level 3; see [Purge].
 	Unpurged int64  `msg:"pu,omitempty"` // ns elapsed of the first deletion since the last purge, or 0
 	Purge    uint64 `msg:"pi,omitempty"` // log index of the last purge

@@ -263,8 +263,8 @@ func (z Arrived) Msgsize() (s int) {
 func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(35)
-	var zb0001Mask uint64 /* 35 bits */
+	zb0001Len := uint32(36)
+	var zb0001Mask uint64 /* 36 bits */
 	_ = zb0001Mask
 	if z.Record == 0 {
 		zb0001Len--
@@ -302,73 +302,77 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Unpurged == 0 {
+	if z.FreedIDs == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.Purge == 0 {
+	if z.Unpurged == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.PurgeDue == 0 {
+	if z.Purge == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.PurgeRedacts == false {
+	if z.PurgeDue == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.Omitted == nil {
+	if z.PurgeRedacts == false {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.Unawaited == nil {
+	if z.Omitted == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000
 	}
-	if z.Kept == nil {
+	if z.Unawaited == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000
 	}
-	if z.Crashing == nil {
+	if z.Kept == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000
 	}
-	if z.Exits == nil {
+	if z.Crashing == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000
 	}
-	if z.Losses == nil {
+	if z.Exits == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000
 	}
-	if z.Cluster == "" {
+	if z.Losses == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000
 	}
-	if z.Nodes == nil {
+	if z.Cluster == "" {
 		zb0001Len--
 		zb0001Mask |= 0x20000000
 	}
-	if z.Origin == nil {
+	if z.Nodes == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000
 	}
-	if z.RestoredHub == false {
+	if z.Origin == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000000
 	}
-	if z.Unchecked == nil {
+	if z.RestoredHub == false {
 		zb0001Len--
 		zb0001Mask |= 0x100000000
 	}
-	if z.Digest == 0 {
+	if z.Unchecked == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000000
 	}
-	if z.Legacy == nil {
+	if z.Digest == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x400000000
+	}
+	if z.Legacy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x800000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -480,26 +484,31 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendInt64(o, z.Dropped)
 		}
 		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+			// string "fi"
+			o = append(o, 0xa2, 0x66, 0x69)
+			o = msgp.AppendInt64(o, z.FreedIDs)
+		}
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "pu"
 			o = append(o, 0xa2, 0x70, 0x75)
 			o = msgp.AppendInt64(o, z.Unpurged)
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "pi"
 			o = append(o, 0xa2, 0x70, 0x69)
 			o = msgp.AppendUint64(o, z.Purge)
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "pd"
 			o = append(o, 0xa2, 0x70, 0x64)
 			o = msgp.AppendInt64(o, z.PurgeDue)
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "pr"
 			o = append(o, 0xa2, 0x70, 0x72)
 			o = msgp.AppendBool(o, z.PurgeRedacts)
 		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "om"
 			o = append(o, 0xa2, 0x6f, 0x6d)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Omitted)))
@@ -511,7 +520,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
 			// string "ua"
 			o = append(o, 0xa2, 0x75, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Unawaited)))
@@ -523,7 +532,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
 			// string "kr"
 			o = append(o, 0xa2, 0x6b, 0x72)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Kept)))
@@ -535,7 +544,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
 			// string "cr"
 			o = append(o, 0xa2, 0x63, 0x72)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Crashing)))
@@ -547,7 +556,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
 			// string "ex"
 			o = append(o, 0xa2, 0x65, 0x78)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Exits)))
@@ -559,7 +568,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
 			// string "ls"
 			o = append(o, 0xa2, 0x6c, 0x73)
 			if z.Losses == nil {
@@ -572,12 +581,12 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendString(o, z.Cluster)
 		}
-		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Nodes)))
@@ -589,7 +598,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			if z.Origin == nil {
@@ -604,12 +613,12 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.Origin.Index)
 			}
 		}
-		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
 			// string "rh"
 			o = append(o, 0xa2, 0x72, 0x68)
 			o = msgp.AppendBool(o, z.RestoredHub)
 		}
-		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
 			// string "us"
 			o = append(o, 0xa2, 0x75, 0x73)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Unchecked)))
@@ -621,12 +630,12 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
 			// string "dg"
 			o = append(o, 0xa2, 0x64, 0x67)
 			o = msgp.AppendUint64(o, z.Digest)
 		}
-		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			if z.Legacy == nil {
@@ -811,6 +820,12 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.Dropped, bts, err = msgp.ReadInt64Bytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Dropped")
+				return
+			}
+		case "fi":
+			z.FreedIDs, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "FreedIDs")
 				return
 			}
 		case "pu":
@@ -1106,7 +1121,7 @@ func (z *Meta) Msgsize() (s int) {
 	} else {
 		s += z.Correction.Msgsize()
 	}
-	s += 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.Uint64Size + 3 + msgp.Int64Size + 3 + msgp.BoolSize + 3 + msgp.ArrayHeaderSize
+	s += 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.Uint64Size + 3 + msgp.Int64Size + 3 + msgp.BoolSize + 3 + msgp.ArrayHeaderSize
 	for za0001 := range z.Omitted {
 		s += z.Omitted[za0001].Msgsize()
 	}

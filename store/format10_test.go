@@ -17,6 +17,9 @@ func format10Records() map[string]record {
 	records["edition-defaults"] = &store.SetDefaults{Session: 1, Edition: 2027}
 	records["counts-canceled-defaults"] = &store.SetDefaults{Session: 1, CountsCanceled: true}
 	records["counts-canceled-session"] = &store.Session{ID: 1, Node: "n", CountsCanceled: true}
+	records["revised-segment"] = &store.Segment{Time: 1, Revised: 2}
+	records["reused-id-run"] = &store.RunMore{PriorFence: 1}
+	records["reused-id-meta"] = &store.Meta{FreedIDs: 1}
 	records["edition-session"] = &store.Session{ID: 1, Node: "n", Edition: 2027}
 	records["chosen-attempts"] = &store.Spec{Task: "t", ChosenAttempts: true}
 	records["chosen-attempts-run"] = &store.NewRun{ChosenAttempts: true}

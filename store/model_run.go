@@ -152,6 +152,10 @@ type RunMore struct {
 	// the run did not take because it had started. Level 10.
 	Merged *MergedTick `msg:"mg,omitempty" json:",omitempty"`
 
+	// PriorFence is set if a deleted run may have had this ID. Attempts with fencing tokens up to it
+	// were of that run. Level 10.
+	PriorFence uint64 `msg:"pf,omitempty" json:",omitempty"`
+
 	ServerWait *ServerWait `msg:"sw,omitempty" json:",omitempty"` // only in a scheduled run; level 10
 
 	Failing uint32 `msg:"fl,omitempty"` // once final: its schedule's consecutive failures, including this run if it failed

@@ -1250,8 +1250,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(53)
-	var zb0001Mask uint64 /* 53 bits */
+	zb0001Len := uint32(54)
+	var zb0001Mask uint64 /* 54 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1321,149 +1321,153 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.ServerWait == nil {
+	if z.PriorFence == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Failing == 0 {
+	if z.ServerWait == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.Trace == "" {
+	if z.Failing == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.Checkpoint == nil {
+	if z.Trace == "" {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.Result == nil {
+	if z.Checkpoint == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.Error == "" {
+	if z.Result == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.Panicked == false {
+	if z.Error == "" {
 		zb0001Len--
 		zb0001Mask |= 0x800000
 	}
-	if z.TimedOut == false {
+	if z.Panicked == false {
 		zb0001Len--
 		zb0001Mask |= 0x1000000
 	}
-	if z.Revived == 0 {
+	if z.TimedOut == false {
 		zb0001Len--
 		zb0001Mask |= 0x2000000
 	}
-	if z.Unread == 0 {
+	if z.Revived == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x4000000
 	}
-	if z.Home == 0 {
+	if z.Unread == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000000
 	}
-	if z.FailedAttempts == 0 {
+	if z.Home == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000000
 	}
-	if z.Holds == 0 {
+	if z.FailedAttempts == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20000000
 	}
-	if z.OwnAdmission == false {
+	if z.Holds == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40000000
 	}
-	if z.OrderOffset == 0 {
+	if z.OwnAdmission == false {
 		zb0001Len--
 		zb0001Mask |= 0x80000000
 	}
-	if z.ActiveFrom == 0 {
+	if z.OrderOffset == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x100000000
 	}
-	if z.Debounce == nil {
+	if z.ActiveFrom == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x200000000
 	}
-	if z.Rescheduled == 0 {
+	if z.Debounce == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000000
 	}
-	if z.Overridden == 0 {
+	if z.Rescheduled == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x800000000
 	}
-	if z.FirstDue == 0 {
+	if z.Overridden == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000
 	}
-	if z.Missed == false {
+	if z.FirstDue == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000
 	}
-	if z.EndedWithParent == false {
+	if z.Missed == false {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000
 	}
-	if z.Effects == 0 {
+	if z.EndedWithParent == false {
 		zb0001Len--
 		zb0001Mask |= 0x8000000000
 	}
-	if z.Progress == nil {
+	if z.Effects == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000000000
 	}
-	if z.Typed == nil {
+	if z.Progress == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000000
 	}
-	if z.Move == nil {
+	if z.Typed == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000000
 	}
-	if z.Site == nil {
+	if z.Move == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000000000
 	}
-	if z.Suspicion == nil {
+	if z.Site == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000000
 	}
-	if z.Quarantine == nil {
+	if z.Suspicion == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000000000
 	}
-	if z.Resolution == nil {
+	if z.Quarantine == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000000000
 	}
-	if z.LostFence == 0 {
+	if z.Resolution == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000000000
 	}
-	if z.Lost == nil {
+	if z.LostFence == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000000
 	}
-	if z.Kept == nil {
+	if z.Lost == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000000
 	}
-	if z.Attempts == nil {
+	if z.Kept == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000000000
 	}
-	if z.Steps == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000000000000
 	}
-	if z.Streams == nil {
+	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000000000
+	}
+	if z.Streams == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20000000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1606,6 +1610,11 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+			// string "pf"
+			o = append(o, 0xa2, 0x70, 0x66)
+			o = msgp.AppendUint64(o, z.PriorFence)
+		}
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "sw"
 			o = append(o, 0xa2, 0x73, 0x77)
 			if z.ServerWait == nil {
@@ -1623,82 +1632,82 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.ServerWait.Fence)
 			}
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "fl"
 			o = append(o, 0xa2, 0x66, 0x6c)
 			o = msgp.AppendUint32(o, z.Failing)
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o = msgp.AppendString(o, z.Trace)
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "c"
 			o = append(o, 0xa1, 0x63)
 			o = msgp.AppendBytes(o, z.Checkpoint)
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "r"
 			o = append(o, 0xa1, 0x72)
 			o = msgp.AppendBytes(o, z.Result)
 		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendString(o, z.Error)
 		}
-		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
 			// string "p"
 			o = append(o, 0xa1, 0x70)
 			o = msgp.AppendBool(o, z.Panicked)
 		}
-		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
 			// string "to"
 			o = append(o, 0xa2, 0x74, 0x6f)
 			o = msgp.AppendBool(o, z.TimedOut)
 		}
-		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendUint32(o, z.Revived)
 		}
-		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
 			// string "d"
 			o = append(o, 0xa1, 0x64)
 			o = msgp.AppendUint32(o, z.Unread)
 		}
-		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o = msgp.AppendUint32(o, z.Home)
 		}
-		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
 			// string "fa"
 			o = append(o, 0xa2, 0x66, 0x61)
 			o = msgp.AppendUint32(o, z.FailedAttempts)
 		}
-		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
 			// string "hd"
 			o = append(o, 0xa2, 0x68, 0x64)
 			o = msgp.AppendUint32(o, z.Holds)
 		}
-		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
 			// string "oa"
 			o = append(o, 0xa2, 0x6f, 0x61)
 			o = msgp.AppendBool(o, z.OwnAdmission)
 		}
-		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
 			// string "oo"
 			o = append(o, 0xa2, 0x6f, 0x6f)
 			o = msgp.AppendInt64(o, z.OrderOffset)
 		}
-		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
 			// string "af"
 			o = append(o, 0xa2, 0x61, 0x66)
 			o = msgp.AppendUint64(o, z.ActiveFrom)
 		}
-		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
 			// string "db"
 			o = append(o, 0xa2, 0x64, 0x62)
 			if z.Debounce == nil {
@@ -1711,37 +1720,37 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
 			// string "rs"
 			o = append(o, 0xa2, 0x72, 0x73)
 			o = msgp.AppendInt64(o, z.Rescheduled)
 		}
-		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
 			// string "ov"
 			o = append(o, 0xa2, 0x6f, 0x76)
 			o = msgp.AppendUint64(o, z.Overridden)
 		}
-		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
 			// string "fd"
 			o = append(o, 0xa2, 0x66, 0x64)
 			o = msgp.AppendInt64(o, z.FirstDue)
 		}
-		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
 			// string "ms"
 			o = append(o, 0xa2, 0x6d, 0x73)
 			o = msgp.AppendBool(o, z.Missed)
 		}
-		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
 			// string "wp"
 			o = append(o, 0xa2, 0x77, 0x70)
 			o = msgp.AppendBool(o, z.EndedWithParent)
 		}
-		if (zb0001Mask & 0x8000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
 			// string "ef"
 			o = append(o, 0xa2, 0x65, 0x66)
 			o = msgp.AppendUint8(o, uint8(z.Effects))
 		}
-		if (zb0001Mask & 0x10000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
 			// string "cp"
 			o = append(o, 0xa2, 0x63, 0x70)
 			if z.Progress == nil {
@@ -1754,7 +1763,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x20000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
 			// string "te"
 			o = append(o, 0xa2, 0x74, 0x65)
 			if z.Typed == nil {
@@ -1787,7 +1796,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
 			// string "mv"
 			o = append(o, 0xa2, 0x6d, 0x76)
 			if z.Move == nil {
@@ -1820,7 +1829,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
 			// string "si"
 			o = append(o, 0xa2, 0x73, 0x69)
 			if z.Site == nil {
@@ -1833,7 +1842,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000000) == 0 { // if not omitted
 			// string "su"
 			o = append(o, 0xa2, 0x73, 0x75)
 			if z.Suspicion == nil {
@@ -1846,7 +1855,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000000000) == 0 { // if not omitted
 			// string "qu"
 			o = append(o, 0xa2, 0x71, 0x75)
 			if z.Quarantine == nil {
@@ -1859,7 +1868,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000000000) == 0 { // if not omitted
 			// string "rv"
 			o = append(o, 0xa2, 0x72, 0x76)
 			if z.Resolution == nil {
@@ -1872,12 +1881,12 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x800000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000000000) == 0 { // if not omitted
 			// string "lf"
 			o = append(o, 0xa2, 0x6c, 0x66)
 			o = msgp.AppendUint64(o, z.LostFence)
 		}
-		if (zb0001Mask & 0x1000000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000000000000) == 0 { // if not omitted
 			// string "la"
 			o = append(o, 0xa2, 0x6c, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Lost)))
@@ -1889,7 +1898,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x2000000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000000000000) == 0 { // if not omitted
 			// string "kr"
 			o = append(o, 0xa2, 0x6b, 0x72)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Kept)))
@@ -1901,7 +1910,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000000000000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
@@ -1913,7 +1922,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1926,7 +1935,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000000000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000000000) == 0 { // if not omitted
 			// string "sm"
 			o = append(o, 0xa2, 0x73, 0x6d)
 			if z.Streams == nil {
@@ -2166,6 +2175,12 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 						}
 					}
 				}
+			}
+		case "pf":
+			z.PriorFence, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "PriorFence")
+				return
 			}
 		case "sw":
 			if msgp.IsNil(bts) {
@@ -2695,7 +2710,7 @@ func (z *RunMore) Msgsize() (s int) {
 	} else {
 		s += 1 + 2 + msgp.Int64Size + 2 + msgp.Uint64Size
 	}
-	s += 3
+	s += 3 + msgp.Uint64Size + 3
 	if z.ServerWait == nil {
 		s += msgp.NilSize
 	} else {

@@ -629,6 +629,10 @@ type Segment struct {
 	Pages   int64          `msg:"g,omitempty"` // how many of Rows, and of Steps, are stream pages
 
 	Workflows *SegmentWorkflows `msg:"w,omitempty"` // immutable; may be nil
+
+	// Revised is set if its runs were changed after they had finished. It is 1 + the hour of that
+	// change on the elapsed clock. Level 10.
+	Revised uint32 `msg:"e,omitempty" json:",omitempty"`
 }
 
 // Records returns the number of runs or ticks in the segment, which excludes stream pages.

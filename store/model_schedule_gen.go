@@ -3629,8 +3629,8 @@ func (z *ScheduleVersion) Msgsize() (s int) {
 func (z *Segment) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(16)
-	var zb0001Mask uint16 /* 16 bits */
+	zb0001Len := uint32(17)
+	var zb0001Mask uint32 /* 17 bits */
 	_ = zb0001Mask
 	if z.Steps == 0 {
 		zb0001Len--
@@ -3671,6 +3671,10 @@ func (z *Segment) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Workflows == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000
+	}
+	if z.Revised == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x10000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -3752,6 +3756,11 @@ func (z *Segment) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+			// string "e"
+			o = append(o, 0xa1, 0x65)
+			o = msgp.AppendUint32(o, z.Revised)
 		}
 	}
 	return
@@ -3890,6 +3899,12 @@ func (z *Segment) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "e":
+			z.Revised, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Revised")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -3910,6 +3925,7 @@ func (z *Segment) Msgsize() (s int) {
 	} else {
 		s += z.Workflows.Msgsize()
 	}
+	s += 2 + msgp.Uint32Size
 	return
 }
 

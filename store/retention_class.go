@@ -10,11 +10,12 @@ import (
 // segmentRetention is what the runs of a [Segment] have in common, so that they can
 // expire together.
 type segmentRetention struct {
-	class  RetentionClass
-	retain int64
+	class   RetentionClass
+	retain  int64
+	revised uint32 // see [Segment].Revised
 }
 
-func (s *Segment) retention() segmentRetention { return segmentRetention{s.Class, s.Retain} }
+func (s *Segment) retention() segmentRetention { return segmentRetention{s.Class, s.Retain, s.Revised} }
 
 // retentionOf returns the kind of segment that stores the finished run r. A step usually
 // finishes before its workflow's outcome is known, so it is stored as if that succeeds.
@@ -24,9 +25,9 @@ func (t *runTable) retentionOf(r *Run) segmentRetention {
 	case !format.RetentionClasses.Open(t):
 		return segmentRetention{}
 	case r.Step == nil && r.State == Succeeded:
-		return segmentRetention{ClassSucceeded, roundRetention(r.Spec.Retain)}
+		return segmentRetention{class: ClassSucceeded, retain: roundRetention(r.Spec.Retain)}
 	case r.Step == nil:
-		return segmentRetention{ClassFailed, roundRetention(cmp.Or(r.Spec.RetainFailed, r.Spec.Retain))}
+		return segmentRetention{class: ClassFailed, retain: roundRetention(cmp.Or(r.Spec.RetainFailed, r.Spec.Retain))}
 	}
 
 	switch root := t.LiveRun(r.Step.root()); {
@@ -35,7 +36,7 @@ func (t *runTable) retentionOf(r *Run) segmentRetention {
 	case root.Step != nil: // nested, and added before Root existed
 		return segmentRetention{}
 	default:
-		return segmentRetention{ClassSucceeded, roundRetention(root.Spec.Retain)}
+		return segmentRetention{class: ClassSucceeded, retain: roundRetention(root.Spec.Retain)}
 	}
 }
 

@@ -154,6 +154,9 @@ func (t *runTable) releaseMemory(r *Run, wasDecoded bool) {
 }
 
 func (t *runTable) publish(r, n *Run, kind EventKind) {
+	if kind == EventEnqueued {
+		t.markReusedID(n)
+	}
 	t.replace(r, n)
 	t.emit(Event{Kind: kind, Run: n})
 }

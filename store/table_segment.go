@@ -124,7 +124,7 @@ func (t *historySegmentTable) growingPart(bucket historyTimeBucketKey, retention
 // addPart adds an empty segment after the others of its hour or day. The caller must
 // add it to t.order.
 func (t *historySegmentTable) addPart(bucket historyTimeBucketKey, retention segmentRetention) *Segment {
-	seg := &Segment{Kind: bucket.kind, Time: bucket.time, Class: retention.class, Retain: retention.retain}
+	seg := &Segment{Kind: bucket.kind, Time: bucket.time, Class: retention.class, Retain: retention.retain, Revised: retention.revised}
 	if parts := t.parts[bucket]; len(parts) > 0 {
 		seg.Part = parts[len(parts)-1].Part + 1
 	}
@@ -169,7 +169,7 @@ func (t *historySegmentTable) outlivesSteps(seg *Segment) bool {
 	if seg.Class != ClassSucceeded {
 		return seg.Class == ClassFailed
 	}
-	return slices.ContainsFunc(t.ofHour(seg.Time), func(other *Segment) bool {
+	return seg.Revised != 0 || slices.ContainsFunc(t.ofHour(seg.Time), func(other *Segment) bool {
 		return other.Steps > 0 && (other.KeptFor != 0 || other.Class == ClassMixed)
 	})
 }
@@ -210,6 +210,7 @@ func (t *historySegmentTable) drop(seg *Segment, needed *neededSteps) {
 	}
 	if key.Kind == RunSegment {
 		t.noteDeletion()
+		t.noteFreedIDs(seg.newestIDTime(t.meta.Wall))
 	}
 	delete(t.segments, key)
 	t.count(seg, -seg.Records(), -seg.Bytes)

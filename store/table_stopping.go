@@ -9,12 +9,14 @@ import (
 	"github.com/escapement-go/scheduler/internal/format"
 )
 
-// A stoppingTable lists the handlers that count toward limits and overlap policies although
-// their leases were revoked; see [runFinalizer.countStopping]. The run may be retried or
+// A stoppingTable lists the handlers that count toward limits and overlap policies, or delay a retry,
+// although their leases were revoked; see [runFinalizer.countStopping]. The run may be retried or
 // deleted meanwhile, so each entry is a [Run] of its own, with only these fields:
 //
 //   - ID, Fence and Session identify the lease, and More.TimedOut why it ended. State is Canceled.
-//   - Spec.Queue, Spec.Tenant, Key, More.Schedule and Spec.Exclusive name what it counts toward.
+//   - If Place is PlaceHeld, Spec.Queue, Spec.Tenant, Key and More.Schedule name what it counts toward.
+//   - If Spec.Exclusive is set, it delays a retry. In a step, Step.Parent is the outermost workflow.
+//     More.Revived is that of this workflow, or else of the run.
 //   - Due is the elapsed time at which it stops counting.
 //
 // Entries are stored as records in [format.StoppingHandlerSpace], with the fence as their key.
@@ -69,6 +71,13 @@ func (t *stoppingTable) remove(h *Run) {
 func (t *stoppingTable) reindex(h *Run, edit func(list []*Run, h *Run) []*Run) {
 	t.all = edit(t.all, h)
 	setList(t.bySession, h.Session, edit(t.bySession[h.Session], h))
+	for _, id := range retriesAwaiting(h) {
+		setList(t.exclusive, id, edit(t.exclusive[id], h))
+	}
+	if h.Place != PlaceHeld {
+		return
+	}
+
 	limits := []KeyID{{Queue: h.Spec.Queue}, {Queue: TenantQueue(h.Spec.Tenant)}}
 	if h.Key != "" {
 		limits = append(limits, h.KeyID())
@@ -78,9 +87,6 @@ func (t *stoppingTable) reindex(h *Run, edit func(list []*Run, h *Run) []*Run) {
 	}
 	if id := h.More.Schedule; id != "" {
 		setList(t.bySchedule, id, edit(t.bySchedule[id], h))
-	}
-	if h.Spec.Exclusive {
-		setList(t.exclusive, h.ID, edit(t.exclusive[h.ID], h))
 	}
 }
 
@@ -103,8 +109,12 @@ func (t *stoppingTable) find(l RevokedLease) *Run {
 
 func (t *stoppingTable) All() []*Run                     { return t.all }
 func (t *stoppingTable) Changed() []*Run                 { return t.changed }
-func (t *stoppingTable) Has(fence uint64) bool           { return t.byFence[fence] != nil }
 func (t *stoppingTable) OfSession(session uint64) []*Run { return t.bySession[session] }
+
+func (t *stoppingTable) HoldsPermit(fence uint64) bool {
+	h := t.byFence[fence]
+	return h != nil && h.Place == PlaceHeld
+}
 
 func (t *stoppingTable) InQueue(name string) []*Run {
 	if len(t.all) == 0 {
@@ -127,11 +137,45 @@ func (t *stoppingTable) BlockingSchedule(sc *Schedule) []*Run {
 	return t.bySchedule[sc.ID]
 }
 
-func (t *stoppingTable) BlockingRetry(r *Run) []*Run {
-	if !r.Spec.Exclusive {
+func (t *stoppingTable) BlockingRetry(r *Run) (handlers []*Run) {
+	if len(t.exclusive) == 0 {
 		return nil
 	}
-	return t.exclusive[r.ID]
+	for _, h := range t.exclusive[r.ID] {
+		if blocksRetry(h, r) {
+			handlers = append(handlers, h)
+		}
+	}
+	return handlers
+}
+
+// retriesAwaiting returns the runs whose retry would repeat the exclusive handler h. A workflow
+// repeats a step under a new ID.
+func retriesAwaiting(h *Run) []RunID {
+	switch {
+	case !h.Spec.Exclusive:
+		return nil
+	case h.Step != nil:
+		return []RunID{h.ID, h.Step.Parent}
+	}
+	return []RunID{h.ID}
+}
+
+// blocksRetry reports whether r, which is among the [retriesAwaiting] of h, was retried after h
+// was canceled. A workflow that merely continues without its step does not wait.
+func blocksRetry(h, r *Run) bool {
+	if h.Step != nil && h.ID == r.ID {
+		return r.revivals() > 0
+	}
+	return r.revivals() > h.More.Revived
+}
+
+// revivals returns [RunMore].Revived. r may be nil.
+func (r *Run) revivals() uint32 {
+	if r == nil || r.More == nil {
+		return 0
+	}
+	return r.More.Revived
 }
 
 func (r *Run) lease() RevokedLease { return RevokedLease{r.ID, r.Fence, r.Session} }

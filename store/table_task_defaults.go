@@ -37,6 +37,8 @@ type taskDefaultsTable struct {
 	replaced  map[string]*TaskDefaults // by task, before the current command; empty between commands
 	edited    []string                 // the tasks whose objective may have changed; see [State.followObjectives]
 
+	rescoped []string // the tasks that gained UniquePerTenant in the last entry
+
 	completed map[string]completedSpec // a cache, by [completionKey]
 }
 
@@ -173,6 +175,9 @@ func takeoverTime(all []TaskVersion) int64 { return max(all[0].Since, all[1].Sin
 
 // store replaces the versions of task with all, which must not be shared yet.
 func (t *taskDefaultsTable) store(task string, all []TaskVersion) {
+	if old := t.byTask[task]; len(old) > 0 && !old[0].Defaults.options().UniquePerTenant && all[0].Defaults.options().UniquePerTenant {
+		t.rescoped = append(t.rescoped, task)
+	}
 	t.noteChange(task)
 	t.edited = append(t.edited, task)
 	t.retire(task, all)

@@ -1,6 +1,9 @@
 package store
 
-import "container/heap"
+import (
+	"container/heap"
+	"strings"
+)
 
 // uniqueKeyTable maps unique keys to their holders. A key is held while its run is
 // live, and optionally for some time afterward.
@@ -47,6 +50,21 @@ func (t *uniqueKeyTable) UniqueHolder(task, key string, elapsed int64) (RunID, b
 		return RunID{}, false
 	}
 	return u.Holder, true
+}
+
+// holdsSharedKey reports whether a run of task holds a key without UniquePerTenant. It scans all keys.
+func (t *uniqueKeyTable) holdsSharedKey(task string) bool {
+	prefix := uniqueKey(task, "")
+	for full := range t.byKey { // order does not matter
+		key, ofTask := strings.CutPrefix(full, prefix)
+		if !ofTask || strings.Contains(key, "\x00") {
+			continue
+		}
+		if _, held := t.UniqueHolder(task, key, t.meta.Elapsed); held {
+			return true
+		}
+	}
+	return false
 }
 
 // findUnique returns the entry for [uniqueKey], or nil. It allocates only for long keys.

@@ -325,7 +325,7 @@ func (p *Pool) Cancel(run store.RunID, fence uint64, cause error) {
 		return
 	}
 
-	if counted {
+	if counted || delaysRetry(x.run, cause) {
 		p.counted[x] = true
 	}
 

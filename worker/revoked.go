@@ -18,6 +18,12 @@ func (p *Pool) awaitsReport(cause error) bool {
 	return p.edition.Has(edition.CanceledHandlersCount) && unstarted(cause) == store.OutcomeCanceled
 }
 
+// delaysRetry reports whether a retry of run, which was canceled with the given cause, waits until
+// its attempt is reported. That does not depend on the edition.
+func delaysRetry(run *store.Run, cause error) bool {
+	return run.Spec.Exclusive && run.Spec.Task != store.Locks && unstarted(cause) == store.OutcomeCanceled
+}
+
 // stoppedReport returns a report that only confirms that no handler executes the attempt.
 func stoppedReport(run store.RunID, fence uint64, now clockReading) store.Report {
 	return store.Report{Run: run, Fence: fence, Outcome: store.OutcomeCanceled, Finished: now.wall}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/cli/exit"
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/usage"
@@ -60,5 +62,53 @@ func TestEffectWarnings_BulkRetryLeavesDelayedRuns(t *testing.T) {
 		sh.run("runs retry -y --task echo", 0, "1 +scheduled")
 		apitest.WantState(sh.T, sh.sched, f.ID(), scheduler.Scheduled)
 		sh.wantEffectWarnings()
+	})
+}
+
+// untilWarning matches the output before the first warning.
+const untilWarning = `\A([^W]|W[^a])*`
+
+// withStubbornJob runs f with a job that works until it is canceled. A second later it enqueues
+// another, and it returns after a minute.
+func withStubbornJob(t *testing.T, queue scheduler.Queue, f func(sh *shell, enqueue func() scheduler.RunID)) {
+	t.Helper()
+	job := scheduler.NewJob[string]("sync", scheduler.InQueue("accounts"), scheduler.Key("ann"))
+	withServer(t, func(sh *shell) {
+		f(sh, func() scheduler.RunID {
+			defer time.Sleep(time.Second)
+			return apitest.Enqueue(sh.T, sh.sched, job, "").ID()
+		})
+		time.Sleep(2 * time.Minute)
+	}, scheduler.WithQueue("accounts", queue), scheduler.WithFunc(job, func(ctx context.Context, _ string) error {
+		if clock.Sleep(ctx, time.Minute) {
+			return nil
+		}
+		time.Sleep(time.Second)
+		_, err := job.Enqueue(context.WithoutCancel(ctx), scheduler.Current(ctx).Client(), "", scheduler.In(time.Hour))
+		time.Sleep(time.Minute)
+		return err
+	}))
+}
+
+func TestEffectWarnings_BulkCancelLeavesSuccessor(t *testing.T) {
+	withStubbornJob(t, scheduler.Queue{Ordered: true}, func(sh *shell, enqueue func() scheduler.RunID) {
+		id := enqueue()
+		sh.run("runs cancel -y --task sync", 0, `Warning: runs of task "sync" still match`)
+		sh.wantEffectWarnings(fmt.Sprintf(message.UsageCancelIncomplete, "sync"))
+		sh.run(fmt.Sprintf("runs retry -y %v", id), exit.Conflict, "is ending as canceled")
+
+		sh.run("runs cancel -y --task sync", 0, untilWarning+`\z`)
+	})
+}
+
+func TestEffectWarnings_MoveLeavesActiveKey(t *testing.T) {
+	withStubbornJob(t, scheduler.Queue{KeyLimit: 1}, func(sh *shell, enqueue func() scheduler.RunID) {
+		enqueue()
+		byID := enqueue()
+		enqueue()
+		warning := fmt.Sprintf(message.UsageKeyMoved, "sync", "accounts", "default")
+		for _, args := range []string{"--state ready --dry-run", byID.String(), "--state ready"} {
+			sh.run("runs change -y --to-queue default "+args, 0, untilWarning+"Warning: "+warning+`\n\z`)
+		}
 	})
 }

@@ -113,6 +113,10 @@ func (a *app) changeMatching(ctx context.Context, verb, noun, previewPath string
 	if err := a.callUntilComplete(ctx, newGetRequest(previewPath, query), &preview); err != nil {
 		return err
 	}
+	defer a.warnOnce()()
+	for _, w := range preview.Warnings {
+		a.client.warn(w.Text)
+	}
 	switch {
 	case preview.Refused != "":
 		return exit.Errorf(exit.Denied, "%s", preview.Refused)
@@ -150,10 +154,28 @@ func (a *app) changeMatching(ctx context.Context, verb, noun, previewPath string
 	if err := a.waitForOperation(ctx, &op, noun); err != nil {
 		return err
 	}
+	if op.Warnings != nil {
+		for _, w := range *op.Warnings {
+			a.client.warn(w.Text)
+		}
+	}
 	if err := a.print(op, table("", "action", "state", "done", "expected")); err != nil || op.State == "done" {
 		return err
 	}
 	return fmt.Errorf("operation %s: %s", op.State, op.Reason)
+}
+
+// warnOnce drops repeated warnings until restore is called. The preview of an operation, its
+// start and its result may have the same ones.
+func (a *app) warnOnce() (restore func()) {
+	warn, seen := a.client.warn, make(map[string]bool)
+	a.client.warn = func(text string) {
+		if !seen[text] {
+			seen[text] = true
+			warn(text)
+		}
+	}
+	return func() { a.client.warn = warn }
 }
 
 // noteSkipped lists the matches that an operation left alone. It writes to standard

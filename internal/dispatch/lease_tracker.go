@@ -85,7 +85,7 @@ func (r *leaseTracker) reset() {
 	r.leases, r.victims = make(map[store.RunID]leaseState), make(map[store.RunID]*preemptionVictim)
 	r.took = make(map[string]time.Duration)
 	r.heldKeys = make(map[store.RunID]*concurrencyKeyUsage)
-	r.stopping = stoppingPermits{byFence: make(map[uint64]leaseState)}
+	r.stopping = stoppingPermits{byFence: make(map[uint64]leaseState), sessions: make(map[uint64]bool)}
 	r.resuming, r.limitsChanged = make(map[store.RunID]*resumeReservation), true
 	r.redeliver = make(map[uint64]bool)
 	r.dead = make(map[uint64]bool)
@@ -246,7 +246,7 @@ func (r *leaseTracker) attach(w *workerState) {
 			w.count(&l, +1)
 		}
 	}
-	if w.held > 0 || r.stopping.hasSession(w.session) {
+	if w.held > 0 || r.stopping.sessions[w.session] {
 		r.redeliver[w.session] = true
 	}
 	r.workers[w.session] = w

@@ -11,8 +11,9 @@ import (
 // stoppingPermits mirrors the permits of the canceled handlers that have not returned;
 // see [storebridge.StoppingHandlers].
 type stoppingPermits struct {
-	byFence map[uint64]leaseState
-	expiry  int64 // when the oldest exceeds [store.StopTimeout], elapsed ns; 0 if there is none
+	byFence  map[uint64]leaseState
+	sessions map[uint64]bool // of all such handlers, including those without a permit
+	expiry   int64           // when the oldest exceeds [store.StopTimeout], elapsed ns; 0 if there is none
 }
 
 func stoppingIn(st *store.State) storebridge.StoppingHandlers[store.Run, store.Schedule] {
@@ -28,7 +29,7 @@ func (d *Dispatcher) followStopping(st *store.State, handlers []*store.Run) {
 	s, listed := &d.tracker.stopping, stoppingIn(st)
 	for _, h := range handlers {
 		switch l, counted := s.byFence[h.Fence]; {
-		case !listed.Has(h.Fence):
+		case !listed.HoldsPermit(h.Fence):
 			if counted {
 				delete(s.byFence, h.Fence)
 				d.limits.end(&l)
@@ -45,6 +46,10 @@ func (d *Dispatcher) followStopping(st *store.State, handlers []*store.Run) {
 			}
 			d.limits.count(&l, +1)
 			s.byFence[h.Fence] = l
+		}
+		s.sessions[h.Session] = true
+		if len(listed.OfSession(h.Session)) == 0 {
+			delete(s.sessions, h.Session)
 		}
 	}
 
@@ -68,15 +73,6 @@ func (s *stoppingPermits) sleep(elapsed, limit int64) int64 {
 		return limit
 	}
 	return min(limit, s.expiry-elapsed)
-}
-
-func (s *stoppingPermits) hasSession(session uint64) bool {
-	for _, l := range s.byFence {
-		if l.session == session {
-			return true
-		}
-	}
-	return false
 }
 
 // repeatCancellations cancels the stopping handlers of w again. The worker reports those that it

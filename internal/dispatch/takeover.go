@@ -8,12 +8,12 @@ import (
 )
 
 // A takeoverTimer forces a log entry when a rollback of a task's defaults takes effect, which
-// an idle cluster would not write; see storeops.Table.NextTakeover.
+// an idle cluster would not write; see storebridge.TaskChanges.
 type takeoverTimer struct {
 	at int64 // elapsed ns; 0 if none is pending
 }
 
-func (t *takeoverTimer) follow(st *store.State) { t.at = storeops.Table.NextTakeover(st) }
+func (t *takeoverTimer) follow(st *store.State) { t.at = storeops.Table.TaskChanges(st).NextTakeover() }
 
 func (t *takeoverTimer) sleep(elapsed, sleep int64) int64 {
 	if t.at == 0 {

@@ -155,7 +155,7 @@ func (a *timerQueue) arm(st *store.State, r *store.Run, now clockReading) {
 	case r.Due == store.Never: // a later event releases it
 	case st.AwaitsTurn(r): // see followAdmissions
 		a.behindKey.add(st, r)
-	case r.Spec.Exclusive && len(stoppingIn(st).BlockingRetry(r)) > 0: // a later event releases it
+	case r.More != nil && r.More.Revived > 0 && len(stoppingIn(st).BlockingRetry(r)) > 0: // a later event releases it
 	case r.Due-now.on(r.Clock) <= releaseAhead:
 		a.ready.push(r, now)
 	default:

@@ -301,6 +301,22 @@ const StoppingHandlers Gate = 10
 // StoppingHandlerSpace is the record namespace of those handlers.
 const StoppingHandlerSpace = "\x01stopping-handlers"
 
+// ExclusiveRetries makes the retry of an exclusive run, or of the workflow of an exclusive step,
+// wait for the canceled handler. Before, it started at once.
+const ExclusiveRetries Gate = 10
+
+// EndingRefusesRetry rejects the retry of an unfinished run that is ending as canceled or failed,
+// unless it skips a step's backoff. Before, it succeeded without an effect.
+const EndingRefusesRetry Gate = 10
+
+// RevisedSegments stores a finished run that is changed or resolved apart from the other runs of its
+// hour. Before, the change restarted their retention too.
+const RevisedSegments Gate = 10
+
+// ReusedIDLogs stores the last fencing token with a new run that may have the ID of a deleted one.
+// Before, its log included the lines of that run.
+const ReusedIDLogs Gate = 10
+
 // ReplayStartsOver counts how often a workflow's replay has started over. Before, a replay that
 // had lost the recorded order always continued.
 const ReplayStartsOver Gate = 8

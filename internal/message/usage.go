@@ -35,14 +35,17 @@ const (
 
 // Warnings about calls that had an effect which the application probably did not intend.
 const (
-	UsageDelaySkipped    = "RetryMany without States started a delayed run of task %q early: adopt edition 2027, or set States or Retrying; list Scheduled only to start delayed runs"
-	UsageOnlySteps       = "a bulk retry retried nothing, because the failed runs of task %q that it matched are steps: retry their workflows, or run a step again if its workflow cannot be retried"
-	UsageExpiresEarly    = "a run of task %q expires before it is due, because ExpireAfter (expire_after) counts from the enqueue: add the delay to it"
-	UsageEnqueueReplayed = "a replay of workflow %q enqueues task %q again: enqueue it with Task.Start"
-	UsageStepDeferred    = "workflow %q declares a step in a deferred call, which is dropped when the handler exits to be replayed, and never runs if the workflow is canceled meanwhile: use Finally"
-	UsageWaitDeadline    = "workflow %q waits under a context deadline that is over a minute away, which keeps its handler in memory and which every replay restarts: race a Timer with WaitAny"
-	UsageKeyOfOther      = "a run of task %q was not enqueued, because another tenant holds its unique key: set UniquePerTenant (unique_per_tenant), or enqueue shared work for a single tenant"
-	UsageQueueMisspelled = "task %q uses the undeclared queue %q, so the settings of queue %q do not apply: correct the name, or declare both queues"
-	UsageZeroDelay       = "a run of task %q used up its attempts without waiting, because its handler asked for a retry with no delay (RetryAfter): if the delay is missing or in the past, return a plain error or a positive delay"
-	UsageRetriesPileUp   = "schedule %q allows overlap, and starts more runs while %d or more are being retried: limit its runs to one attempt, or set its overlap policy to skip"
+	UsageDelaySkipped     = "RetryMany without States started a delayed run of task %q early: adopt edition 2027, or set States or Retrying; list Scheduled only to start delayed runs"
+	UsageOnlySteps        = "a bulk retry retried nothing, because the failed runs of task %q that it matched are steps: retry their workflows, or run a step again if its workflow cannot be retried"
+	UsageExpiresEarly     = "a run of task %q expires before it is due, because ExpireAfter (expire_after) counts from the enqueue: add the delay to it"
+	UsageEnqueueReplayed  = "a replay of workflow %q enqueues task %q again: enqueue it with Task.Start"
+	UsageStepDeferred     = "workflow %q declares a step in a deferred call, which is dropped when the handler exits to be replayed, and never runs if the workflow is canceled meanwhile: use Finally"
+	UsageWaitDeadline     = "workflow %q waits under a context deadline that is over a minute away, which keeps its handler in memory and which every replay restarts: race a Timer with WaitAny"
+	UsageKeyOfOther       = "a run of task %q was not enqueued, because another tenant holds its unique key: set UniquePerTenant (unique_per_tenant), or enqueue shared work for a single tenant"
+	UsageKeysRescoped     = "task %q now has UniquePerTenant (unique_per_tenant), so the keys that its runs held before no longer reject duplicates: do not enqueue that work again until those keys are free, or skip what Find returns"
+	UsageCancelIncomplete = "runs of task %q still match after a bulk cancel, because they were enqueued during it, as when jobs enqueue their successors: pause their queue, tenant or schedule, wait for the running ones to end, and cancel again"
+	UsageKeyMoved         = "moving runs of task %q from queue %q to %q lets them overlap an active run with the same key, because key limits apply per queue: pause the new queue until that run has ended"
+	UsageQueueMisspelled  = "task %q uses the undeclared queue %q, so the settings of queue %q do not apply: correct the name, or declare both queues"
+	UsageZeroDelay        = "a run of task %q used up its attempts without waiting, because its handler asked for a retry with no delay (RetryAfter): if the delay is missing or in the past, return a plain error or a positive delay"
+	UsageRetriesPileUp    = "schedule %q allows overlap, and starts more runs while %d or more are being retried: limit its runs to one attempt, or set its overlap policy to skip"
 )

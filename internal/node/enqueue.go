@@ -217,3 +217,22 @@ func (r *RunService) RunNow(ctx context.Context, schedule string, id store.RunID
 	}
 	return err
 }
+
+// RunNowOnce is [RunService.RunNow] for a call that may be repeated. It succeeds without an effect
+// if an earlier try has started the run. guard may be nil.
+func (r *RunService) RunNowOnce(ctx context.Context, schedule string, id store.RunID, guard *store.ScheduleGuard) error {
+	// The state machine detects only unfinished and recent runs. Older ones are on disk.
+	ctx, err := r.replica.CatchUp(ctx)
+	if err != nil {
+		return err
+	}
+	if _, err := r.Find(id); !errors.Is(err, store.ErrNotFound) {
+		return err
+	}
+
+	res, err := r.replica.Propose(ctx, store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: schedule, Run: id}, Guard: guard})
+	if err != nil || res.Code == store.CodeConflict && id.Valid() && res.Run == id {
+		return err
+	}
+	return r.replica.ResultError(res)
+}

@@ -151,7 +151,7 @@ func permitState(r *replica.Replica, run *store.Run) (permit store.RunPlace, lim
 
 // isStopping reports whether the attempt of run keeps its permit although it was canceled.
 func isStopping(r *replica.Replica, run *store.Run) (stopping bool) {
-	r.View(func(st *store.State) { stopping = storeops.Table.Stopping(st).Has(run.Fence) })
+	r.View(func(st *store.State) { stopping = storeops.Table.Stopping(st).HoldsPermit(run.Fence) })
 	return stopping
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -62,6 +63,9 @@ func (c *Config) NewPool(cfg worker.Config) (*worker.Pool, error) {
 
 // Follows reports whether rule applies in this process.
 func (n *Node) Follows(rule edition.Rule) bool { return n.cfg.Edition.Has(rule) }
+
+// Usage returns the reporter of the application's probable mistakes, or nil.
+func (n *Node) Usage() *usage.Reporter { return n.cfg.Usage }
 
 // Edition returns the edition of this node.
 func (n *Node) Edition() edition.Edition { return n.cfg.Edition }

@@ -38,9 +38,31 @@ func (l *runLogService) close(ctx context.Context) error {
 func (l *runLogService) appendLocal(chunks []runlog.Chunk) error {
 	applied := l.replica.Meta().Fence // a run with a later lease may not have arrived yet
 	deleted := func(c runlog.Chunk) bool {
-		return c.Fence <= applied && l.runs.InMemory(c.Run) == nil && !l.runs.mayExist(c.Run)
+		return c.Fence <= applied && c.Fence < l.minFence(c.Run)
 	}
 	return l.store.Put(slices.DeleteFunc(slices.Clone(chunks), deleted)) // the sender retries with chunks
+}
+
+// minFence returns the lowest fencing token that an attempt of a run can have, or [runlog.NoFence]
+// if the run does not exist. Lines with lower tokens are those of a deleted run.
+func (l *runLogService) minFence(id store.RunID) uint64 {
+	if run := l.runs.InMemory(id); run != nil {
+		return minFenceOf(run)
+	}
+	switch run, err := l.runs.Find(id); {
+	case err == nil:
+		return minFenceOf(run)
+	case errors.Is(err, store.ErrNotFound):
+		return runlog.NoFence
+	}
+	return 0 // it may exist
+}
+
+func minFenceOf(run *store.Run) uint64 {
+	if run.More == nil || run.More.PriorFence == 0 {
+		return 0
+	}
+	return run.More.PriorFence + 1
 }
 
 // appendRemote stores a remote worker's logs, dropping those for other workers' attempts.
@@ -54,7 +76,7 @@ func (l *runLogService) appendRemote(ctx context.Context, from store.Session, ch
 		switch {
 		case err != nil && !errors.Is(err, store.ErrNotFound):
 			return err
-		case err == nil && l.mayOwn(from, run, c.Fence) && len(c.Lines) > 0:
+		case err == nil && c.Fence >= minFenceOf(run) && l.mayOwn(from, run, c.Fence) && len(c.Lines) > 0:
 			owned = append(owned, c)
 		}
 	}
@@ -94,10 +116,7 @@ func (l *runLogService) prune() error {
 	if recent := l.replica.Clock().Now().Add(-time.Hour); recent.Before(before) {
 		before = recent
 	}
-	return l.store.Prune(before, func(id store.RunID) bool {
-		_, err := l.runs.Find(id)
-		return errors.Is(err, store.ErrNotFound)
-	})
+	return l.store.Prune(before, l.minFence)
 }
 
 // purge deletes the logs of all runs that no longer exist, and removes them from the disk.
@@ -109,9 +128,12 @@ func (l *runLogService) purge(ctx context.Context) error {
 	catchUp := sync.OnceValue(func() error { return l.replica.AwaitAllWrites(ctx) })
 	var stopped error
 	anyTime := store.RunID{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}.Time()
-	err := l.store.Prune(anyTime, func(id store.RunID) bool {
+	err := l.store.Prune(anyTime, func(id store.RunID) uint64 {
 		stopped = cmp.Or(catchUp(), ctx.Err())
-		return stopped == nil && !l.runs.mayExist(id)
+		if stopped != nil {
+			return 0
+		}
+		return l.minFence(id)
 	})
 	if err := cmp.Or(err, stopped); err != nil {
 		return err
@@ -138,7 +160,7 @@ func (l *runLogService) read(ctx context.Context, id store.RunID, f LogFilter) i
 
 		r := &runLogReader{
 			replica: l.replica, logs: l, merger: runlog.NewPageMerger(f.Last), cursors: make(map[string]runlog.ChunkPosition),
-			query: runLogRequest{Query: runlog.Query{Run: id, Attempt: f.Attempt, Last: f.Last}}, nodes: f.Nodes,
+			query: runLogRequest{Query: runlog.Query{Run: id, Attempt: f.Attempt, Last: f.Last, MinFence: minFenceOf(run)}}, nodes: f.Nodes,
 		}
 		for readAgain, confirmed := true, false; ; {
 			// Check before reading: if the run has finished, this read is complete.

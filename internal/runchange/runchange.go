@@ -11,12 +11,14 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -44,6 +46,7 @@ const (
 	revisits        = 50
 
 	maxDifferences = 50
+	maxWarnings    = 10
 	maxCachedPlans = 1024
 )
 
@@ -52,6 +55,7 @@ type Counts struct {
 	Changed     int
 	Skipped     map[string]int // by reason
 	Differences map[string]int // changed runs, by a text such as "timeout: 1s -> 5m0s"
+	Warnings    []string       // distinct and sorted
 }
 
 // An Operation applies one change to any number of runs. It is safe for concurrent use.
@@ -94,6 +98,9 @@ func New(ctx context.Context, n *node.Node, change *runspec.Change, allowed Auth
 func (o *Operation) Preview(run *store.Run) bool {
 	p, refusal := o.check(run)
 	o.count(run.ID, p, refusal)
+	if refusal == "" && o.leavesActiveKey(run, p.to) {
+		o.addWarning(run.Spec, p.to)
+	}
 	return refusal == ""
 }
 
@@ -210,14 +217,43 @@ func (o *Operation) propose(ctx context.Context, id store.RunID) (*plan, storebr
 		return nil, refusal, nil
 	}
 	c := &store.ChangeRun{Run: target, From: run.Spec, To: p.to, Detail: o.change.String()}
+	overlaps := o.leavesActiveKey(run, p.to)
 	res, err := o.node.Replica.Propose(ctx, store.Command{Kind: store.KindChangeRun, ChangeRun: c})
 	switch {
 	case err != nil:
 		return nil, "", err
 	case res.Code == store.CodeConflict:
 		return nil, storebridge.Refusal(res.Text), nil
+	case res.Code == store.OK && overlaps:
+		o.addWarning(run.Spec, p.to)
+		o.node.Usage().Effect(run.Spec.Task, message.UsageKeyMoved, run.Spec.Task, run.Spec.Queue, p.to.Queue)
 	}
 	return p, "", nodeerr.ResultError(res)
+}
+
+// leavesActiveKey reports whether run, with the options to, escapes the limit that it shares with
+// an active run of its key.
+func (o *Operation) leavesActiveKey(run *store.Run, to *store.Spec) (leaves bool) {
+	if run.Key == "" || to.Queue == run.Spec.Queue {
+		return false
+	}
+	o.node.Replica.View(func(st *store.State) {
+		q, others := st.Queue(run.Spec.Queue), st.KeyActive(run.KeyID())
+		if !run.State.Final() && run.Step == nil && !run.NeedsAdmission() { // it is one of them
+			others--
+		}
+		leaves = q.KeyLimit > 0 && st.KeyAtWork(run.KeyID()) > 0 || q.KeyMaxActive > 0 && run.Step == nil && others > 0
+	})
+	return leaves
+}
+
+func (o *Operation) addWarning(from, to *store.Spec) {
+	text := fmt.Sprintf(message.UsageKeyMoved, from.Task, from.Queue, to.Queue)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if at, found := slices.BinarySearch(o.counts.Warnings, text); !found && len(o.counts.Warnings) < maxWarnings {
+		o.counts.Warnings = slices.Insert(o.counts.Warnings, at, text)
+	}
 }
 
 // find returns a run, or the last one of its chain. That of an unfinished run may lack its payloads.
@@ -313,7 +349,7 @@ func (o *Operation) count(id store.RunID, p *plan, refusal storebridge.Refusal) 
 func (o *Operation) Counts() Counts {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	c := Counts{o.counts.Changed, maps.Clone(o.counts.Skipped), maps.Clone(o.counts.Differences)}
+	c := Counts{o.counts.Changed, maps.Clone(o.counts.Skipped), maps.Clone(o.counts.Differences), slices.Clone(o.counts.Warnings)}
 	if len(o.running) > 0 {
 		c.Skipped[string(storebridge.Running)] = len(o.running)
 	}

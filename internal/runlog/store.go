@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -187,6 +188,8 @@ type Query struct {
 	Attempt int           `json:"attempt,omitzero"` // 0: all
 	After   ChunkPosition `json:"after,omitzero"`   // resume after this chunk
 	Last    int           `json:"last,omitzero"`    // return only the newest n lines; 0: all
+
+	MinFence uint64 `json:"min_fence,omitzero"` // omit the attempts with lower fencing tokens
 }
 
 // A Page is the part of a run's log that one [Store.Read] returns.
@@ -208,6 +211,9 @@ func (s *Store) Read(q Query) (p Page, err error) {
 
 		if q.After != (ChunkPosition{}) {
 			q.After.Offset++
+		}
+		if q.After.Fence < q.MinFence {
+			q.After = ChunkPosition{Fence: q.MinFence}
 		}
 		c := r.cursor()
 		size := 0
@@ -251,6 +257,9 @@ func (p *Page) readLast(r kvTable, q Query) {
 
 	size := 0
 	for left := q.Last; left > 0 && bytes.HasPrefix(key, q.Run[:]) && size < maxPage; key, value = c.Prev() {
+		if positionOf(key).Fence < q.MinFence {
+			break
+		}
 		n := p.add(q, value)
 		if n == 0 && q.Attempt != 0 { // skip the whole attempt, which may exceed a page
 			c.Seek(keyOf(q.Run, ChunkPosition{Fence: positionOf(key).Fence}))
@@ -267,18 +276,25 @@ func (p *Page) readLast(r kvTable, q Query) {
 	slices.Reverse(p.Chunks)
 }
 
-// Prune calls gone for each run created before the given time, and deletes the
-// run's log if gone returns true.
-func (s *Store) Prune(before time.Time, gone func(store.RunID) bool) error {
-	var old []store.RunID
+// NoFence is above every fencing token.
+const NoFence = math.MaxUint64
+
+// Prune calls minFence for each run created before the given time, and deletes the logs of the
+// run's attempts with lower fencing tokens. [NoFence] deletes them all.
+func (s *Store) Prune(before time.Time, minFence func(store.RunID) uint64) error {
+	type runLog struct {
+		run      store.RunID
+		from, to uint64 // fences
+	}
+	var old []runLog
 	err := s.view(func(r kvTable) error {
 		c := r.cursor()
-		for key, _ := c.First(); key != nil; key, _ = c.Seek(keyOf(old[len(old)-1], endOfRun)) {
+		for key, _ := c.First(); key != nil; key, _ = c.Seek(keyOf(old[len(old)-1].run, endOfRun)) {
 			run := store.RunID(key[:runSize])
 			if !run.Time().Before(before) {
 				return nil
 			}
-			old = append(old, run)
+			old = append(old, runLog{run: run, from: positionOf(key).Fence})
 		}
 		return nil
 	})
@@ -286,11 +302,14 @@ func (s *Store) Prune(before time.Time, gone func(store.RunID) bool) error {
 		return err
 	}
 
-	old = slices.DeleteFunc(old, func(run store.RunID) bool { return !gone(run) })
+	for i := range old {
+		old[i].to = minFence(old[i].run)
+	}
+	old = slices.DeleteFunc(old, func(l runLog) bool { return l.to <= l.from })
 	for batch := range slices.Chunk(old, pruneBatch) {
 		err := s.update(func(r kvTable, _ int64) error {
-			for _, run := range batch {
-				if err := remove(r, keyOf(run, ChunkPosition{}), keyOf(run, endOfRun)); err != nil {
+			for _, l := range batch {
+				if err := remove(r, keyOf(l.run, ChunkPosition{}), keyOf(l.run, ChunkPosition{Fence: l.to})); err != nil {
 					return err
 				}
 			}

@@ -184,7 +184,12 @@ func TestStore_PrunesDeletedRuns(t *testing.T) {
 		for n := 1; n <= 4; n++ {
 			writer(t, s, run(n), uint64(n), 1)("a")
 		}
-		err := s.Prune(run(4).Time(), func(id store.RunID) bool { return id != run(2) })
+		err := s.Prune(run(4).Time(), func(id store.RunID) uint64 {
+			if id == run(2) {
+				return 0
+			}
+			return runlog.NoFence
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -144,10 +144,7 @@ func (s server) changeSchedule(ctx context.Context, q *changeSchedule) error {
 	case reconcile.Delete:
 		return withoutOperation(s.sched.DeleteSchedule(ctx, q.ID))
 	case reconcile.Run:
-		if _, err := s.node.Runs.Find(store.RunID(q.Run)); !errors.Is(err, store.ErrNotFound) {
-			return err // nil if an earlier try started it
-		}
-		return s.node.Runs.RunNow(ctx, q.ID, store.RunID(q.Run))
+		return s.node.Runs.RunNowOnce(ctx, q.ID, store.RunID(q.Run), nil)
 	default:
 		return ErrUnsupported
 	}

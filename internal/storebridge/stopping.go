@@ -1,7 +1,7 @@
 package storebridge
 
-// StoppingHandlers lists the handlers that count toward limits and overlap policies although
-// their runs were canceled or timed out. Each is described by a run that has only its lease, its
+// StoppingHandlers lists the handlers that count toward limits and overlap policies, or delay a retry,
+// although their runs were canceled or timed out. Each is described by a run that has only its lease, its
 // outcome, its queue, tenant, key and schedule, and as its due time the elapsed time at which it
 // stops counting.
 //
@@ -12,8 +12,8 @@ type StoppingHandlers[Run, Schedule any] interface {
 	// Changed returns those that the last log entry added or removed, in no order.
 	Changed() []*Run
 
-	// Has reports whether the handler with the given fencing token is listed.
-	Has(fence uint64) bool
+	// HoldsPermit reports whether the handler with the given fencing token counts toward limits.
+	HoldsPermit(fence uint64) bool
 
 	OfSession(session uint64) []*Run
 
@@ -26,6 +26,6 @@ type StoppingHandlers[Run, Schedule any] interface {
 	// BlockingSchedule returns those for which the overlap policy of sc makes its next run wait.
 	BlockingSchedule(sc *Schedule) []*Run
 
-	// BlockingRetry returns the earlier attempts of r, if r is exclusive.
+	// BlockingRetry returns the exclusive handlers, of r or of its steps, for which its retry waits.
 	BlockingRetry(r *Run) []*Run
 }

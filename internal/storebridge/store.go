@@ -35,9 +35,8 @@ type StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQu
 	// Objectives returns the facts about the tasks that have an objective.
 	Objectives func(st *State) Objectives
 
-	// NextTakeover returns the elapsed time at which another release's defaults next replace those of
-	// a task, as after a rollback, or 0. Unstarted runs get them with the first log entry from then on.
-	NextTakeover func(st *State) int64
+	// TaskChanges returns the recent and upcoming changes of the tasks' defaults.
+	TaskChanges func(st *State) TaskChanges
 
 	// ReviewPlacements decides, in order of task, which disagreements on a tenant or label are
 	// between live processes. unsettled reports whether the state has any that are unconfirmed.

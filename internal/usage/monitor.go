@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -49,6 +50,10 @@ func (m *Monitor) Start(spawn func(func(context.Context))) {
 
 // Applied checks a log entry without blocking. The caller must hold the state's write lock.
 func (m *Monitor) Applied(st *store.State, b *store.Batch, results []store.Result, events []store.Event) {
+	// A node registers its tasks before it starts the monitor.
+	for _, task := range storeops.Table.TaskChanges(st).Rescoped() {
+		m.reporter.Effect(task, message.UsageKeysRescoped, task)
+	}
 	if !m.started.Load() {
 		return
 	}
@@ -59,6 +64,7 @@ func (m *Monitor) Applied(st *store.State, b *store.Batch, results []store.Resul
 		case store.EventEnqueued:
 			m.checkExpiry(st, e.Run)
 			m.queues.check(e.Run.Spec)
+			m.keys.checkRescoped(st, e.Run)
 		case store.EventRescheduled, store.EventFinished:
 			m.retries.check(st, e)
 		case store.EventQueueSet:

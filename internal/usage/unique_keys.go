@@ -12,7 +12,8 @@ import (
 // maxReadsPerSecond limits the disk reads for finished runs that still hold a unique key.
 const maxReadsPerSecond = 16
 
-// A uniqueKeyChecker warns of calls that were duplicates of another tenant's run.
+// A uniqueKeyChecker warns of calls that were duplicates of another tenant's run, and of those
+// that were no duplicates only because they gained UniquePerTenant.
 type uniqueKeyChecker struct {
 	reporter *Reporter
 	find     RunFinder
@@ -62,27 +63,56 @@ func (c *uniqueKeyChecker) check(st *store.State, e *store.Enqueue, res *store.R
 	}
 }
 
+// checkRescoped examines the new run r, whose option may come from its call instead of its task.
+func (c *uniqueKeyChecker) checkRescoped(st *store.State, r *store.Run) {
+	if !r.Spec.UniquePerTenant || r.More == nil || r.More.Unique == "" {
+		return
+	}
+	now := st.Meta().Elapsed
+	holder, held := st.UniqueHolder(r.Spec.Task, r.More.Unique, now)
+	if !held || !c.reporter.isNew(r.Spec.Task, message.UsageKeysRescoped) {
+		return
+	}
+	if run := st.Run(holder); run != nil {
+		c.compare(r.Spec, run.Spec)
+	} else if c.mayRead(now) {
+		c.enqueue(collision{r.Spec, holder})
+	}
+}
+
 func (c *uniqueKeyChecker) compare(call, holder *store.Spec) {
-	if sharesKeys(call) && sharesKeys(holder) && call.Task == holder.Task && call.Tenant != holder.Tenant {
+	switch {
+	case call == nil || call.Task != holder.Task:
+	case sharesKeys(call) && sharesKeys(holder) && call.Tenant != holder.Tenant:
 		c.reporter.Effect(call.Task, message.UsageKeyOfOther, call.Task)
+	case call.UniquePerTenant && !holder.UniquePerTenant && call.Tenant == holder.Tenant:
+		c.reporter.Effect(call.Task, message.UsageKeysRescoped, call.Task)
 	}
 }
 
 // readLater passes call i to readHolders, unless there are too many.
 func (c *uniqueKeyChecker) readLater(calls *callDecoder, i int, holder store.RunID, elapsed int64) {
+	if !c.mayRead(elapsed) {
+		return
+	}
+	if call := calls.spec(i); sharesKeys(call) && c.reporter.isNew(call.Task, message.UsageKeyOfOther) {
+		c.enqueue(collision{call, holder})
+	}
+}
+
+// mayRead takes one read from the current second's budget, and reports whether there was one.
+func (c *uniqueKeyChecker) mayRead(elapsed int64) bool {
 	if second := elapsed / int64(time.Second); second != c.second {
 		c.second, c.reads = second, 0
 	}
-	if c.reads == maxReadsPerSecond {
-		return
-	}
 	c.reads++
+	return c.reads <= maxReadsPerSecond
+}
 
-	if call := calls.spec(i); sharesKeys(call) && c.reporter.isNew(call.Task, message.UsageKeyOfOther) {
-		select {
-		case c.unread <- collision{call, holder}:
-		default:
-		}
+func (c *uniqueKeyChecker) enqueue(x collision) {
+	select {
+	case c.unread <- x:
+	default:
 	}
 }
 

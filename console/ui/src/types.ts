@@ -702,6 +702,7 @@ export type Preview = {
   paused_by?: Array<PauseGroup>;
   refused?: string;
   schedules?: Array<string>;
+  warnings?: Array<Warning>;
   will: number;
   workflows?: number;
 };

@@ -69,10 +69,10 @@ func (r *Service) cleanupToRetry(run *store.Run) (failed []*store.Run, _ error) 
 
 // skipBackoff ends the retry delay of a workflow's steps, making them due now.
 // Unlike [Service.Retry], it does not restart a workflow that has finished in
-// the meantime.
+// the meantime, and it is no error if no step is in backoff.
 func (r *Service) skipBackoff(ctx context.Context, id store.RunID) error {
 	err := r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id}})
-	if errors.Is(err, store.ErrNotFound) {
+	if errors.Is(err, store.ErrNotFound) || errors.Is(err, store.ErrConflict) {
 		return nil
 	}
 	return err

@@ -44,7 +44,7 @@ func (r *Service) retryPausedIn(ctx context.Context, id store.RunID) (handled bo
 		}
 	}
 	// The run may have started, or already have failed again.
-	if err := r.skipBackoff(ctx, id); !errors.Is(err, store.ErrConflict) && !errors.Is(err, nodeerr.ErrOutdated) {
+	if err := r.skipBackoff(ctx, id); !errors.Is(err, nodeerr.ErrOutdated) {
 		return true, err
 	}
 	return true, nil

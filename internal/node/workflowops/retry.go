@@ -13,7 +13,7 @@ import (
 )
 
 // Retry makes a pending run due now, or restarts an unsuccessful one. Errors:
-// [store.ErrNotFound]; [store.ErrConflict] if it is running or has succeeded.
+// [store.ErrNotFound]; [store.ErrConflict] if it is running, is still ending or has succeeded.
 func (r *Service) Retry(ctx context.Context, id store.RunID) error {
 	ctx, err := r.replica.CatchUp(ctx)
 	if err != nil {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/inputlimit"
-	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/store"
@@ -130,6 +129,8 @@ func (m Manager) prepare(action Action, e *Edit) (old *store.Schedule, d *Schedu
 	switch {
 	case old == nil && action == Delete:
 		return nil, nil, m.authorizeFinalDeletion(tombstone)
+	case old == nil && action == Run && m.hasStarted(e): // it was deleted since the first try
+		return nil, nil, nil
 	case old == nil && action != Set:
 		return nil, nil, store.ErrNotFound
 	case declared:
@@ -149,6 +150,12 @@ func (m Manager) prepare(action Action, e *Edit) (old *store.Schedule, d *Schedu
 		return nil, nil, fmt.Errorf("task %s is reserved; list the steps instead: %w", StepsTask, store.ErrInvalid)
 	}
 	return old, d, m.authorizeSchedule(&d.Schedule, true)
+}
+
+// hasStarted reports whether an earlier try of e has started its manual run.
+func (m Manager) hasStarted(e *Edit) bool {
+	run, err := m.r.node.Runs.Find(e.Run)
+	return err == nil && run.More != nil && run.More.Schedule == e.ID
 }
 
 // checkLimits rejects a string or list of e that is above its limit, unless old has it too.
@@ -238,7 +245,7 @@ func (m Manager) write(ctx context.Context, action Action, e *pendingEdit, old *
 	case Pause, Resume, Delete:
 		err = m.r.StopTicks(ctx, stopCommand(action, e.ID, guard))
 	case Run:
-		err = m.runNow(ctx, e.Run, guard)
+		err = m.r.node.Runs.RunNowOnce(ctx, e.ID, e.Run, guard)
 	}
 
 	if m.r.raced(ctx, err, e.ID, old) {
@@ -271,15 +278,6 @@ func (m Manager) put(ctx context.Context, d *ScheduleDefinition, guard *store.Sc
 		return nil, &schedfile.Error{Err: err, Field: "cron"}
 	}
 	return warnings, err
-}
-
-// runNow starts a manual run, unless an earlier try of the same call did.
-func (m Manager) runNow(ctx context.Context, run store.RunID, guard *store.ScheduleGuard) error {
-	res, err := m.r.node.Replica.Propose(ctx, store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: guard.ID, Run: run}, Guard: guard})
-	if err != nil || res.Code == store.CodeConflict && run.Valid() && res.Run == run {
-		return err
-	}
-	return nodeerr.ResultError(res)
 }
 
 // Read implements [Service].

@@ -160,7 +160,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/detach", Pure: true, May: []string{"store"}},
 		{Path: "internal/fastjson"},
 		{Path: "internal/payload", May: []string{"internal/fastjson", "internal/inputfields"}},
-		{Path: "internal/usage", May: []string{"store", "internal/suggest"}},
+		{Path: "internal/usage", May: []string{"store", "internal/storebridge/...", "internal/suggest"}},
 		{Path: "internal/jsonerr"},
 		{Path: "internal/inputfields", May: []string{"store"}},
 		{Path: "internal/breakage", May: []string{"engine/cron"}},

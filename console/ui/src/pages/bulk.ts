@@ -132,6 +132,7 @@ function Bulk({ action, query, causes, options, close }: { action: Action; query
           p.outdated.map(o => h('p.break', { key: o.task }, sentence(o.text))),
           h('label.row.gap-above', h('input', { type: 'checkbox', name: 'update', checked: update.value, onchange: toggleUpdate }), t('First give all matching runs of these tasks the current values')),
         ),
+      p.warnings && note('amber', 'warn', p.warnings.map(w => h('p.break', { key: w.text }, sentence(w.text)))),
       action === 'delete' && h('p', deletionNotice()),
       verb === 'undo' && h('p', t('Schedules that were changed since stay as they are. Missed ticks run as far as each schedule’s catch-up policy allows.')),
       p.refused && note('ruby', 'failed', p.refused),
@@ -241,8 +242,8 @@ export function Operations() {
       return h(
         'section.operation',
         { key: o.id, role: 'status' },
-        over && mark(o.state !== 'done' || o.outcomes?.failed ? 'warn' : o.outcomes?.pending ? 'running' : 'succeeded'),
-        h('div.stack.tight.grow', h('span', say, outcomes(o), o.left?.map(x => ` · ${num(x.n)} ${leftWord(x.reason)}`), o.declared && ` · ${t('Declared schedules skipped: {n}', { n: o.declared })}`, o.skipped && ` · ${t('Schedules skipped: {n}', { n: o.skipped })}`, o.reason && h('span.muted', ` · ${stopReason(o.reason)}`)), !over && h('progress', { max: o.expected || 1, value: o.done })),
+        over && mark(o.state !== 'done' || o.outcomes?.failed || o.warnings ? 'warn' : o.outcomes?.pending ? 'running' : 'succeeded'),
+        h('div.stack.tight.grow', h('span', say, outcomes(o), o.left?.map(x => ` · ${num(x.n)} ${leftWord(x.reason)}`), o.declared && ` · ${t('Declared schedules skipped: {n}', { n: o.declared })}`, o.skipped && ` · ${t('Schedules skipped: {n}', { n: o.skipped })}`, o.reason && h('span.muted', ` · ${stopReason(o.reason)}`)), over && o.warnings?.map(w => h('span.break', { key: w.text }, sentence(w.text))), !over && h('progress', { max: o.expected || 1, value: o.done })),
         over && o.action === 'delete' && purgeButton(),
         over && o.undoable && o.done > 0 && undoButton(o.id, new URLSearchParams(o.filter)),
         over && o.action !== 'delete' && !onSchedules(o.action) && link(`${mount}runs?${resultFilter(o)}`, t('View runs')),
