@@ -26,6 +26,8 @@ var intendedDifferences = map[string][]intendedDifference{
 		{"all missed ticks wait for a deploy's declarations, and so are not lost to a run that is past its deadline", outlivesOverdueRun},
 		{"a line with a quarter of the slots does not overtake a queue with a low limit", shieldsLimitedQueue},
 		{"a critical run that is no longer overtaken takes a regular slot instead of an extra one", shieldsCriticalRun},
+		{"RetryNow refuses a run that is still ending", refusesEndingRun},
+		{"the retry of an exclusive run waits for its canceled handler", awaitsExclusiveHandler},
 	},
 
 	// Only the self-test compares with 0.9.0, so this list is incomplete.
@@ -116,6 +118,29 @@ func shieldsCriticalRun(d *difference) bool {
 		overtaking := d.missing[0]
 		competes := isCall(overtaking) && e.Tenant == overtaking.Tenant && e.Queue != overtaking.Queue
 		return competes && e.Priority == "critical" && d.holdsQuarter(overtaking) && d.plan.hasLowLimit(e.Queue, d.at)
+	})
+}
+
+// The baseline accepted the retry of a started run, which then ended without another call.
+func refusesEndingRun(d *difference) bool {
+	if len(d.missing) != 1 || len(d.extra) != 1 || d.missing[0].Action != retryRun || d.extra[0].Action != retryRun {
+		return false
+	}
+	run, _, _ := strings.Cut(d.missing[0].Detail, " ")
+	refused := strings.HasSuffix(d.missing[0].Detail, " ok") && strings.HasSuffix(d.extra[0].Detail, " ErrConflict")
+	started := slices.ContainsFunc(d.baseline.unfinished(d.at), func(e event) bool { return e.Run == run })
+
+	next := filter(between(d.baseline.Events, d.at, never), func(e event) bool { return e.Run == run && e.Kind != handlerReturned })
+	ends := len(next) > 0 && next[0].Kind == stateReached && slices.Contains([]string{"canceled", "failed", "running"}, next[0].Detail)
+	return refused && started && ends
+}
+
+// Only the baseline starts a retried run while its exclusive handler, or that of a step, executes.
+func awaitsExclusiveHandler(d *difference) bool {
+	return slices.ContainsFunc(d.baseline.executing(d.at), func(old event) bool {
+		retried := slices.ContainsFunc(between(d.baseline.Events, old.At, d.at+1), func(e event) bool { return e.Action == retryRun || e.Action == retryMany })
+		repeats := func(e event) bool { return isCall(e) && (e.Run == old.Run || strings.HasSuffix(old.Input, "/"+e.Run)) }
+		return retried && d.plan.isExclusive(old) && slices.ContainsFunc(d.missing, repeats) && !slices.ContainsFunc(d.extra, repeats)
 	})
 }
 

@@ -170,3 +170,31 @@ func TestSelfTest_TellsAStarvedBacklogFromOvertaking(t *testing.T) {
 		t.Error("a pause counts as a regression")
 	}
 }
+
+func TestIntended_RetryOfEndingRunIsRefused(t *testing.T) {
+	p := programWith(release{Slots: 1})
+	retry := func(result string) event {
+		return event{At: 2, Kind: actionReturned, Action: retryRun, Detail: "a/0 <nil> " + result}
+	}
+	started := []event{called(1, "a/0")}
+	canceled := event{At: 5, Kind: stateReached, Run: "a/0", Detail: "canceled"}
+	dropped, refused := traceOf(retry("ok"), canceled), traceOf(retry("error ErrConflict"), canceled)
+
+	wantExcused(t, "refused", differ(t, p, started, dropped, refused), true)
+	wantExcused(t, "accepted", differ(t, p, started, refused, dropped), false)
+	wantExcused(t, "not started", differ(t, p, nil, dropped, refused), false)
+	wantExcused(t, "it took effect", differ(t, p, started, traceOf(retry("ok"), called(3, "a/0"), canceled), refused), false)
+}
+
+func TestIntended_ExclusiveRetryWaits(t *testing.T) {
+	program := func(exclusive bool) *plan {
+		return programWith(release{Slots: 2}, action{Kind: enqueue, Call: call{Job: "a", Options: options{Exclusive: exclusive}}})
+	}
+	first, retry := called(1, "a/0"), event{At: 3, Kind: actionReturned, Action: retryRun}
+	atOnce, later := traceOf(called(3, "a/0")), traceOf(called(9, "a/0"))
+
+	wantExcused(t, "waits", differ(t, program(true), []event{first, retry}, atOnce, later), true)
+	wantExcused(t, "overlaps", differ(t, program(true), []event{first, retry}, later, atOnce), false)
+	wantExcused(t, "not exclusive", differ(t, program(false), []event{first, retry}, atOnce, later), false)
+	wantExcused(t, "it has returned", differ(t, program(true), []event{first, returnOf(first, 2), retry}, atOnce, later), false)
+}

@@ -175,6 +175,29 @@ func (p *plan) hasLowLimit(name string, at time.Duration) bool {
 	return limit > 0 && limit <= p.releaseAt(at).Slots/2
 }
 
+// isExclusive reports whether the job of e, or its task in some release, has that option.
+func (p *plan) isExclusive(e event) bool {
+	var calls []call
+	for _, j := range p.Jobs {
+		for _, s := range j.Steps {
+			calls = append(calls, s.Call)
+		}
+	}
+	for _, a := range p.Actions {
+		calls = append(calls, a.Call, a.Schedule.Call)
+		if a.Release == nil {
+			continue
+		}
+		if a.Release.Tasks[e.Task].Exclusive {
+			return true
+		}
+		for _, s := range a.Release.Schedules {
+			calls = append(calls, s.Call)
+		}
+	}
+	return slices.ContainsFunc(calls, func(c call) bool { return c.Job == jobName(e.Input) && c.Options.Exclusive })
+}
+
 // belongsTo reports whether e concerns a run of the schedule, or a step of one.
 func (e event) belongsTo(schedule string) bool {
 	return e.Schedule == schedule || strings.Contains(e.Input, "/"+schedule+"@")
