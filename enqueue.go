@@ -39,6 +39,9 @@ func (s *Scheduler) EnqueueMany(ctx context.Context, calls []Call) ([]RunID, err
 	if id, ok, err := deliverStart(ctx, calls); ok {
 		return []RunID{id}, err
 	}
+	if ids, ok, err := deliverEach(ctx, s, calls); ok {
+		return ids, err
+	}
 	if owner := ownerOf(ctx, s); owner != nil {
 		return forwardEnqueueMany(ctx, s, owner, calls)
 	}
@@ -75,6 +78,7 @@ const (
 // rejecting the batch, and returns each call's result in order. A call is a duplicate
 // if a run or an earlier call has its [Unique] key or its ID ([WithID]). Skipped calls
 // do not count toward quotas. Any other error still rejects the whole batch.
+// With a [Client], use the function [EnqueueEach].
 //
 // Every node must support format level 2; see [ErrFormatLevel].
 func (s *Scheduler) EnqueueEach(ctx context.Context, calls []Call) ([]EnqueueResult, error) {

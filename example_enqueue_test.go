@@ -77,6 +77,31 @@ func ExampleScheduler_EnqueueEach() {
 	// duplicate
 }
 
+func ExampleEnqueueEach() {
+	ctx := context.Background()
+	invite := scheduler.NewTask[[]string, []scheduler.EnqueueResult]("invite", scheduler.Timeout(time.Minute))
+	s := begin(scheduler.WithTasks(SendEmail.Name()),
+		scheduler.WithHandler(invite, func(ctx context.Context, guests []string) ([]scheduler.EnqueueResult, error) {
+			var calls []scheduler.Call
+			for _, to := range guests {
+				calls = append(calls, SendEmail.With(Email{To: to}, scheduler.Unique(to)))
+			}
+			return scheduler.EnqueueEach(ctx, scheduler.Current(ctx).Client(), calls)
+		}))
+	defer s.Shutdown(ctx)
+
+	run, err := invite.Enqueue(ctx, s, []string{"a@example.com", "a@example.com"})
+	if err != nil {
+		log.Fatal(err)
+	}
+	results, err := run.Wait(ctx)
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(results[0].Outcome, results[1].Outcome)
+	// Output: created duplicate
+}
+
 func ExampleUniquePerTenant() {
 	ctx := context.Background()
 	invoice := scheduler.NewJob[int]("invoice.send", scheduler.Timeout(time.Minute), scheduler.UniquePerTenant())

@@ -321,6 +321,9 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 		id, err := s.sendRequest(ctx, req.(SignalRequest))
 		return store.RunID(id), err
 	},
+	DeliverEach: func(ctx context.Context, client any, calls []Call) (any, bool, error) {
+		return deliverEach(ctx, client.(duplicateSkipper), calls)
+	},
 	DeliverStart: func(ctx context.Context, calls []Call) (store.RunID, bool, error) {
 		id, handled, err := deliverStart(ctx, calls)
 		return store.RunID(id), handled, err

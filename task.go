@@ -152,6 +152,7 @@ type Call struct {
 	settings *runSettings // incomplete without own; see [Call.mergedSettings]
 	own      callOptions
 	start    *startRequest // set while SendOrStart or CallOrStart passes it through wrappers
+	each     *resultSlot   // set while EnqueueEach passes it through wrappers
 	input    []byte
 	loss     *payload.Loss // of input; see [reviewCall]
 	err      error
@@ -235,6 +236,7 @@ func hasMarshaler(t reflect.Type) bool {
 // [Signal.SendOrStart] and [Update.CallOrStart] pass their [Call] to Enqueue, which must
 // pass it on or return an error. It then returns the ID of the recipient, which may be an
 // existing run. A wrapper that implements [SignalSender] gets SendOrStart there instead.
+// [EnqueueEach] passes its calls to EnqueueMany.
 //
 // [Task.Find], [Future.Reschedule], [Watch], [Stream.Read], [Update.Call], [SchedulesOf] and
 // signals with a key need more than this interface. They use Unwrap to reach a client that

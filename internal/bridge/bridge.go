@@ -128,6 +128,10 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	// DeliverStart takes the place of EnqueueMany for the call of a SendOrStart or CallOrStart.
 	DeliverStart func(ctx context.Context, calls []Call) (recipient store.RunID, handled bool, err error)
 
+	// DeliverEach takes the place of EnqueueMany for the calls of scheduler.EnqueueEach. client
+	// must have the method EnqueueEach, and ids is a []scheduler.RunID.
+	DeliverEach func(ctx context.Context, client any, calls []Call) (ids any, handled bool, err error)
+
 	// RunOption converts runspec.OptionValues to a scheduler.RunOption.
 	RunOption func(values map[string]any) any
 

@@ -35,6 +35,9 @@ func (c *Client) EnqueueMany(ctx context.Context, calls []scheduler.Call) (ids [
 	if id, ok, err := root.DeliverStart(ctx, calls); ok {
 		return []scheduler.RunID{scheduler.RunID(id)}, err
 	}
+	if ids, ok, err := root.DeliverEach(ctx, c, calls); ok {
+		return ids.([]scheduler.RunID), err
+	}
 	results, err := c.enqueue(ctx, calls, false)
 	ids = slices.Grow(ids, len(results))
 	for _, r := range results {

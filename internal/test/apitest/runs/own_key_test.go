@@ -17,9 +17,7 @@ func TestUnique_WarnsHandlerThatHoldsTheKey(t *testing.T) {
 	handler := scheduler.WithFunc(poll, func(ctx context.Context, key string) error {
 		client, call := scheduler.Current(ctx).Client(), poll.With(key, scheduler.Unique(key))
 		apitest.WantErr(t, "Enqueue", apitest.ErrOf(client.Enqueue(ctx, call)), scheduler.ErrConflict)
-		return apitest.ErrOf(client.(interface {
-			EnqueueEach(context.Context, []scheduler.Call) ([]scheduler.EnqueueResult, error)
-		}).EnqueueEach(ctx, []scheduler.Call{call, call}))
+		return apitest.ErrOf(scheduler.EnqueueEach(ctx, client, []scheduler.Call{call, call}))
 	})
 
 	for _, isRemote := range []bool{false, true} {
