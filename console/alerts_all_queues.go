@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler/internal/alerting"
-	"github.com/escapement-go/scheduler/internal/memlimit"
 )
 
 // The alert rules get the maxListedQueues queues with the longest waits, and those with a tripped
@@ -87,7 +86,7 @@ func (h *overviewHTTPHandler) notificationsFit(q *apiRequest) (bool, error) {
 		return false, err
 	}
 	omitted := uint64(reader.waiting.backlog.Omitted)
-	return omitted == 0 || memlimit.UsageWith(omitted*bytesPerAlert) < maxUsage, nil
+	return omitted == 0 || internals.Node(h.sched).MemoryUsage(omitted*bytesPerAlert) < maxUsage, nil
 }
 
 // namesByWait returns the names of the waiting queues, longest wait first.

@@ -64,6 +64,10 @@ const (
 	// LosslessInputs refuses an input that JSON would change.
 	LosslessInputs
 
+	// EnforcedMemoryLimit makes backpressure count the limit of a hidden parent cgroup, and a
+	// limit that is lowered while the node runs.
+	EnforcedMemoryLimit
+
 	ruleCount
 )
 
@@ -85,6 +89,7 @@ var introduced = [ruleCount]Edition{
 	ExplicitConsoleAccess:     2027,
 	StrictOptions:             2027,
 	LosslessInputs:            2027,
+	EnforcedMemoryLimit:       2027,
 }
 
 // An Edition is a frozen set of rules, named by a year.

@@ -8,19 +8,71 @@ import (
 	"strings"
 )
 
-// cgroupLimit returns the lowest memory limit, in bytes, of this process's cgroup
-// and its visible ancestors, or unlimited. root is the root file system.
-func cgroupLimit(root fs.FS) uint64 {
-	limit := uint64(unlimited)
+// limitFiles are the control files that hold the memory limits of this process.
+type limitFiles struct {
+	root    fs.FS    // the root file system
+	visible []string // of its cgroup and the visible ancestors
+	stat    string   // version 1's statistics, which include hidden ancestors; may be empty
+}
+
+// cgroupLimits are in bytes, or unlimited.
+type cgroupLimits struct {
+	visible  uint64 // the lowest of the cgroup and its visible ancestors
+	enforced uint64 // the lowest, including hidden ancestors if the kernel reports them
+}
+
+// findLimitFiles returns the files that exist now.
+func findLimitFiles(root fs.FS) limitFiles {
+	f := limitFiles{root: root}
 	for _, file := range controlFiles(root, "memory.limit_in_bytes", "memory.max") {
-		if n, err := strconv.ParseUint(readText(root, file), 10, 64); err == nil {
-			limit = min(limit, n)
+		if _, ok := parseLimit(readText(root, file)); ok {
+			f.visible = append(f.visible, file)
 		}
 	}
-	if limit > unlimited/2 { // version 1 rounds "unlimited" down to a page boundary
-		return unlimited
+	for _, file := range controlFiles(root, "memory.stat", "memory.stat") {
+		if _, ok := readHierarchicalLimit(root, file); ok {
+			f.stat = file
+			break
+		}
 	}
-	return limit
+	return f
+}
+
+// read returns the current limits. ok is false if a file could not be read.
+func (f limitFiles) read() (limits cgroupLimits, ok bool) {
+	limits, ok = cgroupLimits{unlimited, unlimited}, true
+	for _, file := range f.visible {
+		limit, valid := parseLimit(readText(f.root, file))
+		limits.visible, ok = min(limits.visible, limit), ok && valid
+	}
+
+	limits.enforced = limits.visible
+	if f.stat != "" {
+		limit, valid := readHierarchicalLimit(f.root, f.stat)
+		limits.enforced, ok = min(limits.enforced, limit), ok && valid
+	}
+	return limits, ok
+}
+
+func readHierarchicalLimit(root fs.FS, stat string) (limit uint64, ok bool) {
+	for line := range strings.SplitSeq(readText(root, stat), "\n") {
+		if number, ok := strings.CutPrefix(line, "hierarchical_memory_limit "); ok {
+			return parseLimit(number)
+		}
+	}
+	return unlimited, false
+}
+
+// parseLimit returns unlimited and false if text is not a limit.
+func parseLimit(text string) (limit uint64, ok bool) {
+	limit, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		return unlimited, text == "max"
+	}
+	if limit > unlimited/2 { // version 1 rounds "unlimited" down to a page boundary
+		return unlimited, true
+	}
+	return limit, true
 }
 
 // controlFiles returns the possible paths of a memory control file in this process's cgroup

@@ -4,31 +4,13 @@ package memlimit
 
 import (
 	"math"
-	"os"
 	"runtime"
-	"runtime/debug"
 	"runtime/metrics"
-	"sync"
 	"time"
 )
 
-// unlimited is the value of an unset limit, as in [debug.SetMemoryLimit].
+// unlimited is the value of an unset limit, as in [runtime/debug.SetMemoryLimit].
 const unlimited = math.MaxInt64
-
-var ownCgroupLimit = sync.OnceValue(func() uint64 { return cgroupLimit(os.DirFS("/")) })
-
-// Usage returns the Go runtime's memory use as a fraction of GOMEMLIMIT or the cgroup's
-// limit, whichever is lower, or 0 if neither is set. The cgroup's limit is read once.
-func Usage() float64 { return UsageWith(0) }
-
-// UsageWith returns what [Usage] would be if the live heap grew by extra bytes.
-func UsageWith(extra uint64) float64 {
-	soft, hard := uint64(debug.SetMemoryLimit(-1)), ownCgroupLimit()
-	if min(soft, hard) == unlimited {
-		return 0
-	}
-	return readMemoryUsage().plus(extra).fractionOfLimit(soft, hard)
-}
 
 // A memoryUsage is the Go runtime's memory use, in bytes.
 type memoryUsage struct {
@@ -75,7 +57,7 @@ func (m memoryUsage) fractionOfLimit(soft, hard uint64) float64 {
 	return float64(m.peak) / float64(max(hard, 1))
 }
 
-// A Collector keeps [Usage] current. Usage changes only with a garbage collection, and a
+// A Collector keeps [Meter.Usage] current. Usage changes only with a garbage collection, and a
 // process that allocates little may go two minutes without one. The zero value is ready;
 // calls must not overlap.
 type Collector struct {

@@ -34,8 +34,8 @@ func TestCgroupLimit_FindsLowestLimit(t *testing.T) {
 		for file, text := range tt.files {
 			root["cg/"+file] = &fstest.MapFile{Data: []byte(text + "\n")}
 		}
-		if got := cgroupLimit(root); got != tt.want {
-			t.Errorf("%s: got %d, want %d", name, got, tt.want)
+		if got, ok := findLimitFiles(root).read(); !ok || got != (cgroupLimits{tt.want, tt.want}) {
+			t.Errorf("%s: got %d, %t; want %d", name, got, ok, tt.want)
 		}
 	}
 }

@@ -33,6 +33,7 @@ type backpressureController struct {
 	replica  *replica.Replica
 	dispatch *dispatch.Dispatcher
 	disk     storageops.DiskMonitor
+	memory   *memlimit.Meter
 
 	current         atomic.Pointer[pressureSample] // nil when all is green
 	sampleScheduled atomic.Bool                    // a sample is scheduled
@@ -107,7 +108,7 @@ func (c *backpressureController) metrics() []overloadMetric {
 	all := []overloadMetric{{
 		latency.Seconds(), 1, 10, health.LogLatency, health.Detail(message.LogLatency, latency.Round(100*time.Millisecond)), latency,
 	}}
-	if used := memlimit.Usage(); used > 0 {
+	if used := c.memory.Usage(); used > 0 {
 		all = append(all, overloadMetric{used, yellowMemory, redMemory, health.Memory, health.Detail(message.MemoryUsed, 100*used), recoveryDelay})
 	}
 	if disk := c.diskMetric(); disk != nil {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
-	"github.com/escapement-go/scheduler/internal/memlimit"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -89,13 +88,13 @@ func dueWall(run *store.NewRun, now int64) int64 {
 func (c *backpressureController) allDueMemory() float64 {
 	var growth uint64
 	c.replica.View(func(st *store.State) { growth = c.dispatch.MemoryWhenDue(st) })
-	return memlimit.UsageWith(growth)
+	return c.memory.UsageWith(growth)
 }
 
 // memoryPeriods returns the forecast, the largest growth first. It is empty, and takes constant
 // time, if no hour can be near the limit.
 func (c *backpressureController) memoryPeriods() []dispatch.MemoryPeriod {
-	if memlimit.Usage() == 0 || c.allDueMemory() < recoveryRatio*yellowMemory {
+	if c.memory.Usage() == 0 || c.allDueMemory() < recoveryRatio*yellowMemory {
 		return nil
 	}
 	var forecast dispatch.MemoryForecast
@@ -106,17 +105,17 @@ func (c *backpressureController) memoryPeriods() []dispatch.MemoryPeriod {
 // peakMemory returns the fraction of the limit that will be used in the fullest hour.
 func (c *backpressureController) peakMemory() float64 {
 	if periods := c.memoryPeriods(); len(periods) > 0 {
-		return memlimit.UsageWith(periods[0].Growth)
+		return c.memory.UsageWith(periods[0].Growth)
 	}
-	return memlimit.Usage()
+	return c.memory.Usage()
 }
 
 // fullHours returns the hours above green, the fullest first. An hour keeps its level in
 // previous until it is well below the threshold.
 func (c *backpressureController) fullHours(previous *pressureSample, now int64) (hours []fullHour) {
-	used := memlimit.Usage()
+	used := c.memory.Usage()
 	for _, period := range c.memoryPeriods() {
-		m := overloadMetric{value: memlimit.UsageWith(period.Growth), yellow: yellowMemory, red: redMemory}
+		m := overloadMetric{value: c.memory.UsageWith(period.Growth), yellow: yellowMemory, red: redMemory}
 		if m.level(recoveryRatio) == green || m.value-used < minMemoryRise {
 			break
 		}
@@ -141,7 +140,7 @@ func (c *backpressureController) describeForecast(p *pressureSample) []health.Pr
 	if p != nil && len(p.hours) > 0 {
 		return []health.Problem{health.SheddingHour.New(health.Memory, p.hours[0].reason)}
 	}
-	used, allDue := memlimit.Usage(), c.allDueMemory()
+	used, allDue := c.memory.Usage(), c.allDueMemory()
 	if allDue < yellowMemory || allDue-used < minMemoryRise {
 		return nil
 	}

@@ -14,6 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/edition"
+	"github.com/escapement-go/scheduler/internal/memlimit"
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
@@ -98,7 +100,10 @@ func New(cfg Config) (*Node, error) {
 	})
 	n.Replica, n.Files = r, &FileVersions{r}
 	n.fileLimits = &fileLimits{replica: r, log: n.log, generation: n.cfg.Generation}
-	n.backpressure = &backpressureController{replica: r, disk: storageops.DiskMonitor{FixedReserve: cfg.DiskReserve}}
+	n.backpressure = &backpressureController{
+		replica: r, disk: storageops.DiskMonitor{FixedReserve: cfg.DiskReserve},
+		memory: memlimit.NewMeter(cfg.Edition.Has(edition.EnforcedMemoryLimit), n.log),
+	}
 
 	logStore := runlog.NewStore(cfg.logsPath(), n.log)
 	logStore.VerifyOwner = func() error { return n.Storage.VerifyOwner() }
@@ -166,6 +171,10 @@ func (n *Node) DrainTimeout() time.Duration { return n.cfg.DrainTimeout }
 
 // Logger returns the scheduler's non-blocking logger.
 func (n *Node) Logger() *slog.Logger { return n.log }
+
+// MemoryUsage returns the fraction of the memory limit that the process would use if its live
+// heap grew by extra bytes, or 0 if it has no limit.
+func (n *Node) MemoryUsage(extra uint64) float64 { return n.backpressure.memory.UsageWith(extra) }
 
 // Logs yields the log lines of a run's attempts. Errors: those of [replica.RunReader.Get].
 func (n *Node) Logs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.AttemptLogLine, error] {
@@ -240,6 +249,7 @@ func (n *Node) finishStart(ctx context.Context, err error) error {
 	if err != nil {
 		return err
 	}
+	n.backpressure.memory.LogMissingLimit()
 	n.log.Info("scheduler started", keyNode, n.Replica.ID())
 	return nil
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/format"
-	"github.com/escapement-go/scheduler/internal/memlimit"
 	"github.com/escapement-go/scheduler/internal/message"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/node/storageops"
@@ -76,7 +75,7 @@ func (n *Node) openLog(ctx context.Context) error {
 		Compile:     n.Triggers.compile,
 		PlanPeriods: n.Triggers.planPeriods,
 		Query:       n.Triggers.evaluator.Begin,
-		MemoryUsage: memlimit.UsageWith,
+		MemoryUsage: n.MemoryUsage,
 		Random:      rand.Uint64,
 		Repaired:    n.tel.DispatcherRebuilt,
 		Steady:      clock.Steady(n.cfg.Clock),
