@@ -6,11 +6,11 @@ import (
 	"log/slog"
 	"reflect"
 	"runtime"
-	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/stackdump"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -128,7 +128,7 @@ func (x *Execution) call() (result []byte, err error) {
 			return
 		}
 		if v := recover(); v != nil {
-			err = &PanicError{Value: v, Stack: panicStack(debug.Stack())}
+			err = &PanicError{Value: v, Stack: stackdump.OfPanic()}
 		}
 	}()
 

@@ -1,7 +1,6 @@
 package worker
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -11,7 +10,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/escapement-go/scheduler/internal/stackdump"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -203,22 +201,6 @@ func cutText(text string, limit int) string {
 		return strings.ToValidUTF8(text[:end], "?") + mark
 	}
 	return strings.Clone(strings.ToValidUTF8(text, "?")) // the handler may reuse its memory
-}
-
-// panicStack removes the recovery frames from the top of a stack trace.
-func panicStack(stack []byte) []byte {
-	head, _, _ := bytes.Cut(stack, []byte("\n"))
-	_, below, ok := bytes.Cut(stack, []byte("\npanic("))
-	if !ok {
-		return stack
-	}
-
-	for range 2 { // the rest of the call, and the line with its file
-		if _, below, ok = bytes.Cut(below, []byte("\n")); !ok {
-			return stack
-		}
-	}
-	return append([]byte(stackdump.Parse(string(head)).PlainHeader()+"\n"), below...)
 }
 
 func (p *Pool) logFinished(x *Execution, rep *store.Report, took time.Duration) {

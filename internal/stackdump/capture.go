@@ -7,6 +7,8 @@ package stackdump
 import (
 	"math"
 	"runtime"
+	"runtime/debug"
+	"strings"
 	"sync/atomic"
 	"time"
 )
@@ -38,4 +40,15 @@ func All(limit int) (dump string, pause time.Duration) {
 func CurrentID() int64 {
 	var buf [64]byte
 	return parseID(string(buf[:runtime.Stack(buf[:], false)]))
+}
+
+// OfPanic returns the stack of the panic that the caller has just recovered, in a form that
+// may be stored: without the goroutine's labels, and without the frames of the recovery.
+func OfPanic() []byte {
+	g := Parse(string(debug.Stack()))
+	if _, below, ok := strings.Cut(g.Stack, "\npanic("); ok {
+		lines := strings.SplitN(below, "\n", 3) // the rest of the call, the line with its file, and the callers
+		g.Stack = lines[len(lines)-1]
+	}
+	return []byte(g.PlainHeader() + "\n" + g.Stack)
 }

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
 
+	"github.com/escapement-go/scheduler/internal/stackdump"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -180,5 +180,5 @@ func (t *StepTracker) WaitUntil(ctx context.Context, cond func() bool) error {
 
 // panicError describes a panic that the caller has just recovered.
 func panicError(where string, value any) error {
-	return fmt.Errorf("%s: %w", where, &worker.PanicError{Value: value, Stack: debug.Stack()})
+	return fmt.Errorf("%s: %w", where, &worker.PanicError{Value: value, Stack: stackdump.OfPanic()})
 }

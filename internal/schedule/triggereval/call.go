@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/stackdump"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -105,7 +105,7 @@ func (c *triggerEvaluation) wait(done <-chan struct{}, timeout time.Duration) bo
 func (c *inFlightEvaluations) run(key triggerCallKey, call *triggerEvaluation, f func() (dispatch.TriggerEvalResult, error)) {
 	defer func() {
 		if v := recover(); v != nil {
-			call.err = &triggerPanic{err: worker.PanicError{Value: v, Stack: debug.Stack()}}
+			call.err = &triggerPanic{err: worker.PanicError{Value: v, Stack: stackdump.OfPanic()}}
 		}
 		c.mu.Lock()
 		defer c.mu.Unlock()

@@ -76,7 +76,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/bridge", May: []string{"engine/cron", "internal/site/sitestatus", "internal/dispatch", "internal/schedule/reconcile", "internal/backup", "internal/backup/crypt", "internal/node", "internal/node/replica", "internal/node/workflowops", "cluster", "store", "worker"}},
 
 		// The handler side of workflows, shared by nodes and remote workers.
-		{Path: "internal/workflow", May: []string{"internal/telemetry", "internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec", "internal/typederr", "internal/workerbridge", "internal/storebridge/...", "internal/jsonerr", "internal/breakage"}},
+		{Path: "internal/workflow", May: []string{"internal/stackdump", "internal/telemetry", "internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec", "internal/typederr", "internal/workerbridge", "internal/storebridge/...", "internal/jsonerr", "internal/breakage"}},
 		{Path: "internal/workflowcheck", May: []string{"engine/cron", "store", "worker", "internal/breakage", "internal/node", "internal/runspec", "internal/workflow", "internal/fastjson", "internal/inputfields", "internal/jsonerr", "internal/trailer", "internal/typederr"}},
 
 		// Pure cores.
@@ -143,7 +143,7 @@ var Escapement = ImportPolicy{
 
 		{Path: "internal/schedule/forecast", Pure: true, May: []string{"internal/threshold", "internal/health", "internal/message", "store", "engine/cron", "internal/schedule/trigger"}},
 
-		{Path: "internal/schedule/triggereval", May: []string{"store", "engine/cron", "worker", "internal/dispatch", "internal/schedule/trigger"}},
+		{Path: "internal/schedule/triggereval", May: []string{"internal/stackdump", "store", "engine/cron", "worker", "internal/dispatch", "internal/schedule/trigger"}},
 
 		{Path: "internal/schedule/schedfile", May: []string{"internal/inputlimit", "internal/schedule/yamlblank", "internal/runspec", "internal/schedule/yamllimit", "internal/suggest", "internal/textparse"}},
 		{Path: "internal/schedule/yamllimit"},
@@ -209,7 +209,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/notify/webhook", May: []string{"internal/notify"}},
 		{Path: "internal/taskinfo", May: []string{"store"}},
 		{Path: "internal/alerting", May: []string{"internal/objective", "internal/notify/webhook", ".", "records", "store", "internal/bridge", "internal/dispatch", "internal/node", "internal/node/failing", "internal/node/replica", "internal/notify", "internal/site/sitestatus", "internal/storebridge/..."}},
-		{Path: "console", May: []string{"internal/alerting", "internal/notify/webhook", "internal/runchange", "internal/dispatch", "internal/memlimit", "internal/storebridge/...", "internal/lintgroup", "internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr", "internal/telemetry"}},
+		{Path: "console", May: []string{"internal/alerting", "internal/notify/webhook", "internal/runchange", "internal/dispatch", "internal/storebridge/...", "internal/lintgroup", "internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr", "internal/telemetry"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/stackdump", "worker", "internal/node", "internal/workerbridge", "internal/bridge", "internal/node/workflowops", "internal/schedule/reconcile", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{
