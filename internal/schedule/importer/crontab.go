@@ -132,6 +132,9 @@ func (r *crontabReader) assign(source, name, value string) {
 	switch name {
 	case "CRON_TZ":
 		r.zone = cmp.Or(value, r.Zone)
+		if r.zone != r.Zone {
+			r.reportf(source, Note, "CRON_TZ sets the time zone of the jobs below it, as in cronie; Debian's cron ignores it, so if the crontab ran there, delete this line and import it again")
+		}
 	case "TZ":
 		r.reportf(source, Note, "TZ is passed to the commands but does not set the schedules' time zone; use --zone for that")
 	case "RANDOM_DELAY":

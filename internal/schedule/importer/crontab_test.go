@@ -139,3 +139,13 @@ func TestImport_RebootJobHasNoSchedule(t *testing.T) {
 	importCommands(t, im, "@reboot ./warm")
 	writeOutput(t, im) // an empty list of schedules must load
 }
+
+func TestImport_NotesZoneThatCrontabChanges(t *testing.T) {
+	for zone, want := range map[string]bool{"America/New_York": true, "Europe/Berlin": false, "": false} {
+		im := &importer.Importer{Zone: "Europe/Berlin"}
+		importCommands(t, im, "CRON_TZ="+zone+"\n@daily ./job")
+		if got := len(im.Issues) > 0 && im.Issues[0].Source == "crontab:1" && im.Issues[0].Effect == importer.Note; got != want {
+			t.Errorf("CRON_TZ=%s: got %v, want a note: %t", zone, im.Issues, want)
+		}
+	}
+}
