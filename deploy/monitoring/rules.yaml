@@ -127,6 +127,7 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Queue {{ $labels.queue }} or one of its keys is on hold for longer than announced"}
 
+      # Python workers export no metrics, so their runs do not count here.
       - alert: HighStartLatency
         expr: histogram_quantile(0.99, sum by (le) (rate(escapement_run_start_lateness_seconds_bucket[5m]))) > 1
         for: 10m
