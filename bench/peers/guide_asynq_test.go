@@ -142,6 +142,52 @@ func TestAsynqGuide_Uniqueness(t *testing.T) {
 	}
 }
 
+func TestAsynqGuide_EnqueuesAfterTimeout(t *testing.T) {
+	var peer realAsynq
+	ready, enqueued := make(chan struct{}), make(chan error, 1)
+	peer = startAsynq(t, nil, func(ctx context.Context, _ *asynq.Task) error {
+		<-ready
+		<-ctx.Done()
+		_, err := peer.client.Enqueue(asynq.NewTask("verdict", nil), asynq.Queue("verdicts"))
+		enqueued <- err
+		return nil
+	})
+	close(ready)
+	peer.enqueue(t, 0, asynq.Timeout(2*time.Second), asynq.MaxRetry(0))
+	noError(t, <-enqueued)
+
+	verdict := scheduler.NewJob[int]("verdict")
+	port := portedAsynq(0)
+	port.opts = append(port.opts, scheduler.WithTasks(verdict.Name()))
+	port.run(t, func(ctx context.Context, _ int) error {
+		<-ctx.Done()
+		_, err := migration.AsynqEnqueue(ctx, scheduler.Current(ctx).Client(), verdict.With(0))
+		enqueued <- err
+		return nil
+	}, func(t *testing.T, s runningPort) {
+		s.enqueue(t, 0, scheduler.Timeout(2*time.Second))
+		time.Sleep(time.Minute)
+	})
+	wantEqual(t, "enqueues of the port", len(enqueued), 1)
+	noError(t, <-enqueued)
+}
+
+// asynq stores a task that no server handles. The port needs WithTasks for that.
+func TestAsynqGuide_EnqueuesBeforeFirstConsumer(t *testing.T) {
+	startAsynq(t, nil, func(context.Context, *asynq.Task) error { return nil }).enqueue(t, 0, asynq.Queue("unserved"))
+
+	port := portedAsynq(25)
+	port.opts = append(port.opts, scheduler.WithTasks("listed"))
+	port.run(t, hang, func(t *testing.T, s runningPort) {
+		for task, want := range map[string]error{"listed": nil, "unlisted": scheduler.ErrUnknownTask} {
+			_, err := scheduler.NewJob[int](task).Enqueue(t.Context(), s.Scheduler, 0)
+			if !errors.Is(err, want) {
+				t.Errorf("enqueue of task %s: got %v, want %v", task, err, want)
+			}
+		}
+	})
+}
+
 func TestAsynqGuide_Retention(t *testing.T) {
 	retained := portedAsynq(25).storedDuration(t, "retain_failed")
 	peer := startAsynq(t, nil, func(context.Context, *asynq.Task) error { return asynq.SkipRetry })

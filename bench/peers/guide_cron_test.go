@@ -178,6 +178,15 @@ func TestGocronGuide_RunsInRepeatedHour(t *testing.T) {
 	wantEqual(t, "the port's starts", len(port), 3)
 }
 
+// The guide lists this difference.
+func TestGocronGuide_MaxRunsOutlastsRestart(t *testing.T) {
+	restarted := cronScenario{expr: "* * * * *", uptime: 5 * time.Minute, downtime: time.Minute}
+	peer, _ := restarted.run(t, realGocron(nil, gocron.WithLimitedRuns(1)))
+	port, _ := restarted.run(t, portedGocron(scheduler.MaxRuns(1)))
+	wantEqual(t, "gocron's starts", len(peer), 2)
+	wantEqual(t, "the port's starts", len(port), 1)
+}
+
 func TestCronGuides_WaitAsLongAtShutdown(t *testing.T) {
 	for name, c := range map[string]struct {
 		took, grace time.Duration

@@ -74,24 +74,22 @@ func TestOptionalCrons(t *testing.T) {
 
 var Refresh = scheduler.NewJob[scheduler.None]("totals.refresh", scheduler.Timeout(time.Minute))
 
-func refreshSoon(ctx context.Context, s *scheduler.Scheduler) error {
-	_, err := Refresh.Enqueue(ctx, s, scheduler.None{}, scheduler.In(time.Minute), scheduler.Unique("startup"))
-	if _, pending := errors.AsType[*scheduler.UniqueError](err); pending {
-		return nil // from an earlier start, or another node
-	}
+func refreshAtStart(ctx context.Context, s *scheduler.Scheduler) error {
+	_, err := s.EnqueueEach(ctx, []scheduler.Call{Refresh.With(scheduler.None{}, scheduler.Unique("startup"))})
 	return err
 }
 
-func TestRefreshSoon(t *testing.T) {
-	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		for range 2 {
-			if err := refreshSoon(t.Context(), s.Scheduler); err != nil {
-				t.Fatal(err)
-			}
+func TestRefreshAtStart_RunsOncePerStart(t *testing.T) {
+	runGuide(t, nil, func(t *testing.T, s *schedulertest.Scheduler) {
+		for start := range 2 {
+			apitest.NoError(t, refreshAtStart(t.Context(), s.Scheduler))
+			apitest.NoError(t, refreshAtStart(t.Context(), s.Scheduler)) // another node
+			s.Advance(2 * time.Second)
+			s.WantRuns(t, "totals.refresh", start+1)
+			s.Outage(time.Minute)
 		}
-		s.Advance(2 * time.Minute)
-		s.WantRuns(t, "totals.refresh", 1)
-	}, scheduler.WithEdition(2027), apitest.ProductionRetention, scheduler.WithFunc(Refresh, func(context.Context, scheduler.None) error { return nil }))
+	}, scheduler.WithEdition(2027), scheduler.WithDataDir("data"),
+		scheduler.WithFunc(Refresh, func(context.Context, scheduler.None) error { time.Sleep(time.Second); return nil }))
 }
 
 var Backup = exec.Command("backup", scheduler.Timeout(scheduler.NoTimeout))
@@ -153,8 +151,8 @@ func sendEmail(ctx context.Context, e Email) error {
 func deliver(context.Context, Email) error { return nil }
 
 func welcome(ctx context.Context, s scheduler.Client) error {
-	_, err := SendEmail.Enqueue(ctx, s, Email{User: 42, Template: "welcome"},
-		scheduler.In(time.Hour), scheduler.InQueue("critical"), scheduler.Unique("welcome 42"), scheduler.Timeout(time.Minute))
+	_, err := AsynqEnqueue(ctx, s, SendEmail.With(Email{User: 42, Template: "welcome"},
+		scheduler.In(time.Hour), scheduler.InQueue("critical"), scheduler.Unique("welcome 42"), scheduler.Timeout(time.Minute)))
 	return err
 }
 

@@ -28,6 +28,7 @@ var errOutage = errors.New("service unavailable")
 // The guides use these names unqualified.
 var (
 	AsynqTask        = migration.AsynqTask
+	AsynqEnqueue     = migration.AsynqEnqueue
 	RobfigOptions    = migration.RobfigOptions
 	RobfigSchedule   = migration.RobfigSchedule
 	GocronSchedule   = migration.GocronSchedule
@@ -41,7 +42,13 @@ var queueGuides = map[string]struct {
 	opts []scheduler.Option
 }{
 	"asynq": {AsynqTask, migration.AsynqOptions("app", 1)},
-	"River": {migration.RiverTask, migration.RiverOptions("app", 1, map[string]int{"default": 10})},
+	"River": {migration.RiverTask, riverOptions(databaseUp)},
+}
+
+func databaseUp(context.Context) error { return nil }
+
+func riverOptions(ping func(context.Context) error) []scheduler.Option {
+	return migration.RiverOptions("app", 1, map[string]int{"default": 10}, ping)
 }
 
 // runGuide runs a test with a guide's options, which must cause no usage or lint warning.
@@ -69,6 +76,7 @@ func setLocalZone(t *testing.T, name string) {
 }
 
 func TestQueueGuides_TransfersWaitForFunds(t *testing.T) {
+	setLocalZone(t, "UTC")
 	check := func(t *testing.T, task []scheduler.RunOption, opts []scheduler.Option, applied int) {
 		transfer := scheduler.NewJob[int]("transfer", task...)
 		runGuide(t, opts, func(t *testing.T, s *schedulertest.Scheduler) {
@@ -93,6 +101,7 @@ func TestQueueGuides_TransfersWaitForFunds(t *testing.T) {
 }
 
 func TestQueueGuides_KeepPermanentAndSnooze(t *testing.T) {
+	setLocalZone(t, "UTC")
 	for name, guide := range queueGuides {
 		t.Run(name, func(t *testing.T) {
 			task := scheduler.NewJob[int]("poll", guide.task(25)...)
@@ -112,6 +121,7 @@ func TestQueueGuides_KeepPermanentAndSnooze(t *testing.T) {
 }
 
 func TestLongQueueGuides_FailuresDoNotBlockTicks(t *testing.T) {
+	setLocalZone(t, "UTC")
 	for name, guide := range queueGuides {
 		t.Run(name, func(t *testing.T) {
 			var calls atomic.Int64

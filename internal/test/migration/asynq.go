@@ -34,6 +34,13 @@ func AsynqOptions(app string, release uint64) []scheduler.Option {
 	}
 }
 
+// AsynqEnqueue replaces Client.Enqueue, which works even after a handler's timeout.
+func AsynqEnqueue(ctx context.Context, c scheduler.Client, call scheduler.Call) (scheduler.RunID, error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer cancel()
+	return c.Enqueue(ctx, call)
+}
+
 func asynqDelays(ctx context.Context, next func(context.Context) error) error {
 	err, run := next(ctx), scheduler.Current(ctx)
 	if err == nil || run.Schedule() != "" { // a long delay would block the schedule

@@ -18,17 +18,20 @@ func RiverTask(maxAttempts uint32) []scheduler.RunOption {
 			Initial: 45 * time.Second, Max: 40 * time.Hour, Jitter: 0.1,
 		}),
 		scheduler.Timeout(time.Minute),
-		scheduler.UniqueFor(24 * time.Hour), // only for calls with a Unique key
+		scheduler.HeartbeatTimeout(time.Hour), // RescueStuckJobsAfter; keep it above Timeout
 		scheduler.Retain(24 * time.Hour),
 		scheduler.RetainFailed(7 * 24 * time.Hour),
 	}
 }
 
-// RiverOptions returns the options for scheduler.New, given MaxWorkers by queue.
-func RiverOptions(app string, release uint64, maxWorkers map[string]int) []scheduler.Option {
+// RiverOptions returns the options for scheduler.New, given MaxWorkers by queue
+// and the Ping method of your database pool.
+func RiverOptions(app string, release uint64, maxWorkers map[string]int, ping func(context.Context) error) []scheduler.Option {
 	opts := []scheduler.Option{
+		scheduler.WithZone("Local"),
 		scheduler.WithDrainTimeout(time.Minute), // the longest Timeout, or SoftStopTimeout
-		scheduler.WithMiddleware(riverDelays),   // Config.RetryPolicy
+		awaitDatabase(ping),
+		scheduler.WithMiddleware(riverDelays), // Config.RetryPolicy
 		scheduler.WithApp(app, release),
 		scheduler.WithPrune(),
 	}
@@ -38,6 +41,18 @@ func RiverOptions(app string, release uint64, maxWorkers map[string]int) []sched
 		slots += n
 	}
 	return append(opts, scheduler.WithConcurrency(slots))
+}
+
+// awaitDatabase postpones jobs while the database is down, which uses no attempt.
+func awaitDatabase(ping func(context.Context) error) scheduler.Option {
+	return scheduler.WithMiddleware(func(ctx context.Context, next func(context.Context) error) error {
+		brief, cancel := context.WithTimeout(ctx, 5*time.Second)
+		defer cancel()
+		if scheduler.Current(ctx).Schedule() == "" && ping(brief) != nil {
+			return scheduler.Snooze(10 * time.Second)
+		}
+		return next(ctx)
+	})
 }
 
 func riverDelays(ctx context.Context, next func(context.Context) error) error {

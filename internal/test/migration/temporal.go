@@ -13,6 +13,7 @@ func TemporalActivity(queue string, startToClose time.Duration) []scheduler.RunO
 	return []scheduler.RunOption{
 		scheduler.InQueue(queue),
 		scheduler.Timeout(startToClose),
+		scheduler.HeartbeatTimeout(startToClose), // retry even if the handler ignores its context
 		scheduler.Retry(scheduler.Backoff{Max: 100 * time.Second, Jitter: scheduler.NoJitter, Attempts: scheduler.Unlimited}),
 	}
 }
