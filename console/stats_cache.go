@@ -82,7 +82,7 @@ func (sc *statsCache) lateness(q *apiRequest, f runMatcher) ([]time.Duration, er
 	f.From, f.States, f.Limit = sc.now().Add(-overviewWindow), []scheduler.RunState{scheduler.Succeeded}, 1000
 	return cachedIfUnrestricted(q, &sc.startDelays, shortTTL, func(ctx context.Context) (delays []time.Duration, err error) {
 		err = forEachRun(ctx, sc.sched, f.RunFilter, func(r *scheduler.Run) {
-			if r.Attempt == 1 {
+			if r.Attempt == 1 && !r.Due.IsZero() { // a workflow that waited for its steps has no due time
 				delays = append(delays, max(0, r.Started.Sub(r.Due)))
 			}
 		})

@@ -36,6 +36,24 @@ func TestStatus_SaysWhatFailsAndWhy(t *testing.T) {
 	})
 }
 
+func TestOverview_StartDelayIgnoresRunsWithoutDueTime(t *testing.T) {
+	order := scheduler.NewJob[int]("order")
+	withServer(t, func(sh *shell) {
+		run, err := order.Enqueue(sh.ctx, sh.sched, 1)
+		if err != nil {
+			sh.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+		if r := sh.getRun(run.ID().String()); r.State != scheduler.Succeeded || r.Attempt != 1 || !r.Due.IsZero() {
+			sh.Fatalf("got %+v, want a success at the first attempt, without a due time", r)
+		}
+		sh.run("overview --json", 0, `"lateness_p99": "[\d.]+[mµn]?s"`)
+	}, scheduler.WithFunc(order, func(ctx context.Context, _ int) error {
+		echo.Step(ctx, "release", "stock", scheduler.Finally())
+		return nil
+	}))
+}
+
 func TestStatus_IsBriefOnlyInTablesOfNewerNodes(t *testing.T) {
 	withServer(t, func(sh *shell) {
 		var queries []string
