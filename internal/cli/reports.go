@@ -22,8 +22,7 @@ func (a *app) reportCommands() []*cobra.Command {
 			},
 		}),
 		a.buildCommand(apiCommand{
-			use: "tasks", route: "GET tasks", short: "List tasks with their runs of the last day",
-			renderer: table("tasks", "task", "runs=n", "failed", "p50=took_p50", "p99=took_p99", "queues", "workers"),
+			use: "tasks", route: "GET tasks", short: "List tasks with their runs of the last day, and their objectives", run: a.printTasks,
 		}),
 		a.buildCommand(apiCommand{
 			use: "workflows", route: "GET workflows", short: "List workflows with the current step of their newest run",

@@ -40,6 +40,9 @@ function translateMessage(text: string, candidates: readonly Pattern[]): string 
   return undefined;
 }
 
+// These messages have an argument that is a message of Explain.
+const quotesExplain = new Set(['schedule_starved', 'detail/missed_run', 'detail/missed_run_and_error']);
+
 // translateProblem returns the Chinese for a health problem or a part of one. A message
 // that only a later release defines stays in English.
 export function translateProblem({ text, id, parts = [] }: NeedMessage): string {
@@ -48,7 +51,7 @@ export function translateProblem({ text, id, parts = [] }: NeedMessage): string 
   if (!message) return text;
   return messagesZh[message].replace(/\{(\w)\}/g, (_, name: string) => {
     const part = parts[name.toLowerCase().charCodeAt(0) - 'a'.charCodeAt(0)];
-    if (part && !part.id && !part.parts && id === 'schedule_starved' && name !== name.toLowerCase()) return translate(part.text); // a message of Explain
+    if (part && !part.id && !part.parts && quotesExplain.has(id) && name !== name.toLowerCase()) return translate(part.text);
     return part ? translateProblem(part) : '';
   });
 }

@@ -17,6 +17,7 @@ import { rangePicker } from '../timerange';
 import type { Need, Node, Overview as Answer, Pulse, Run } from '../types';
 import { type Key, percent, t, tn, tx } from '../words';
 import { place, safety, silent } from './cluster';
+import { Objectives } from './objectives';
 
 // Is everything all right? First a sentence, then what needs a person, worst first, each with the next step beside it.
 export function Overview() {
@@ -26,7 +27,7 @@ export function Overview() {
   const query = filterOf(route.value.query);
   const ranged = query.has('from') || query.has('to');
   if (!o) return waiting(data);
-  if (!o.counting && !o.needs.length && !o.next.length && !Object.keys(o.states).length) return first();
+  if (!o.counting && !o.needs.length && !o.next.length && !Object.keys(o.states).length) return h('div', first(), h(Objectives, {}));
 
   return h(
     'div',
@@ -38,6 +39,7 @@ export function Overview() {
     h('section.track.wide', { 'aria-label': t('Runs by creation time') }, ranged ? h(RangeChart, { query, size: 118 }) : h(Pulsing, { size: 118, pulse })),
     o.needs.length > 0 && h('ol.needs', { 'aria-label': t('Issues that need attention') }, o.needs.map(need)),
     figures(o, pulse),
+    h(Objectives, {}),
     h('div.trio', next(o), longest(o), o.nodes && nodes(o.nodes)),
   );
 }
@@ -108,6 +110,7 @@ function sayNeed(x: Need): [title: Kids, say: Kids] {
       ];
     case 'health':
       if (v.problem === 'breaker_tripped' || v.problem === 'key_breakers_tripped') return [tx('Circuit breaker tripped in {queue}', { queue: id(v.queue) }), breakerText(x)];
+      if (v.problem === 'objective_missed') return [tx('{task} misses its objective', { task: id(v.task) }), problemSentence(x)];
       return [problemSentence(x), tx('Reported by node {id}.', { id: id(v.node) })];
     case 'person':
       return [
@@ -147,6 +150,8 @@ function steps(x: Need): [text: Key, href: string][] {
   else if (v.run && x.kind === 'person') list.push(['Review', v.task ? to('workflows', v.task, v.run) : to('runs', v.run)]);
   else if (v.run) list.push(['View run', to('runs', v.run)]);
   else if (x.kind === 'health' && v.task) list.push(['View runs', to('runs', { task: v.task })]);
+  if (v.run && v.task && v.problem === 'objective_missed') list.push(['View runs', to('runs', { task: v.task })]);
+  if (v.task && x.kind === 'failed_cleanup' && (v.count ?? 0) > 1) list.push(['View runs', to('runs', { task: v.task, state: 'failed,expired' })]);
   if (v.schedules && v.task) list.push(['View schedules', to('schedules', { task: v.task, ...(v.outcome === 'failed' && { failing: 'true' }) })]);
   if (v.schedule) list.push(['View history', to('schedules', v.schedule)]);
   if (x.kind === 'queue' || (x.kind === 'health' && v.queue)) list.push(['View queue', to('queues')]);
