@@ -1,8 +1,22 @@
 # These rules assume one cluster. For several, add your cluster label to each
 # aggregation.
+#
+# Page on the severity critical, and file a ticket for warning and info.
 groups:
   - name: escapement
     rules:
+      # The tasks that have an objective. Only the leader reports them, so the
+      # range outlasts a change of leader.
+      - record: escapement:objective:declared
+        expr: group by (task) (last_over_time(escapement_objective_missed[15m]))
+
+      - alert: ObjectiveMissed
+        # The range keeps the alert firing during a change of leader.
+        expr: max by (task) (last_over_time(escapement_objective_missed[2m])) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "Task {{ $labels.task }} misses its objective; escapement status names the cause"}
+
       - alert: NoLeader
         expr: sum(escapement_leader) < 1 or absent(escapement_leader)
         for: 1m
@@ -84,8 +98,10 @@ groups:
       - alert: RunsFailing
         # increase() misses a task's first failure, which creates the series.
         expr: |
-          sum by (task) (increase(escapement_runs_finished_total{state="failed"}[15m])) > 0
-          or sum by (task) (escapement_runs_finished_total{state="failed"} unless escapement_runs_finished_total offset 15m) > 0
+          (
+            sum by (task) (increase(escapement_runs_finished_total{state="failed"}[15m])) > 0
+            or sum by (task) (escapement_runs_finished_total{state="failed"} unless escapement_runs_finished_total offset 15m) > 0
+          ) unless escapement:objective:declared
         labels: {severity: warning}
         annotations: {summary: "Runs of {{ $labels.task }} failed permanently"}
 
@@ -95,19 +111,41 @@ groups:
           sum by (task) (rate(escapement_attempts_failed_total[10m]))
           / sum by (task) (rate(escapement_attempts_finished_total[10m])) > 0.5
           and sum by (task) (increase(escapement_attempts_failed_total[10m])) >= 3
+          unless escapement:objective:declared
         for: 2m
         labels: {severity: warning}
         annotations: {summary: "Most attempts of {{ $labels.task }} are failing"}
 
+      - alert: ManyFailedAttempts
+        # An objective ignores these failures as long as a retry succeeds in time.
+        expr: |
+          sum by (task) (rate(escapement_attempts_failed_total[30m]))
+          / sum by (task) (rate(escapement_attempts_finished_total[30m])) > 0.2
+          and sum by (task) (increase(escapement_attempts_failed_total[30m])) >= 10
+        for: 30m
+        labels: {severity: info}
+        annotations: {summary: "Over a fifth of the attempts of {{ $labels.task }} fail, which retries may hide"}
+
+      - alert: EnqueuesRejected
+        # A conflict is usually an intended duplicate. The first rejection creates the series.
+        expr: |
+          sum by (task, reason) (increase(escapement_enqueues_rejected_total{reason!="conflict"}[15m])) > 0
+          or sum by (task, reason) (escapement_enqueues_rejected_total{reason!="conflict"} unless escapement_enqueues_rejected_total offset 15m) > 0
+        labels: {severity: info}
+        annotations: {summary: "Calls to enqueue {{ $labels.task }} were rejected: {{ $labels.reason }}"}
+
       - alert: ScheduleFailing
         expr: max by (schedule) (escapement_schedule_failures) > 0
-        labels: {severity: warning}
+        # The series of schedules and queues name no task, so their rules cannot
+        # skip those with an objective. They become info once any task has one.
+        labels: &infoWithObjectives
+          severity: '{{ if query "escapement:objective:declared" }}info{{ else }}warning{{ end }}'
         annotations: {summary: "The latest run of schedule {{ $labels.schedule }} failed"}
 
       - alert: ScheduleSkipping
         expr: max by (schedule) (escapement_schedule_skips) > 0
         for: 5m
-        labels: {severity: warning}
+        labels: *infoWithObjectives
         annotations: {summary: "Schedule {{ $labels.schedule }} is skipping ticks because an earlier run has not finished"}
 
       - alert: ScheduleStale
@@ -119,7 +157,7 @@ groups:
       - alert: QueueBacklog
         # Adjust this to your latency target.
         expr: max by (queue) (escapement_queue_oldest_age_seconds) > 300 unless max by (queue) (max_over_time(escapement_queue_held[10m])) > 0
-        labels: {severity: warning}
+        labels: *infoWithObjectives
         annotations: {summary: "A run of queue {{ $labels.queue }} has been ready for more than five minutes"}
 
       - alert: HoldOverdue
@@ -129,7 +167,10 @@ groups:
 
       # Python workers export no metrics, so their runs do not count here.
       - alert: HighStartLatency
-        expr: histogram_quantile(0.99, sum by (le) (rate(escapement_run_start_lateness_seconds_bucket[5m]))) > 1
+        expr: |
+          histogram_quantile(0.99, sum by (le) (
+            rate(escapement_run_start_lateness_seconds_bucket[5m]) unless on (task) escapement:objective:declared
+          )) > 1
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "p99 start lateness is above one second"}

@@ -1,4 +1,4 @@
-# Each alert must be inactive at 10 minutes and firing at 30.
+# Unless a test has a name, its alert must be inactive at 10 minutes and firing at 30.
 rule_files: [rules.yaml]
 tests:
   - interval: 1m
@@ -261,3 +261,99 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, state: silent}
             exp_annotations: {summary: "Some sites are silent; escapement status names them"}
+
+  - name: an objective pages once, through a change of leader
+    interval: 1m
+    input_series:
+      - {series: 'escapement_objective_missed{task="mail",instance="a"}', values: 0x10 1x9 stale}
+      - {series: 'escapement_objective_missed{task="mail",instance="b"}', values: _x22 1x10 0x10}
+      # A restart, after which the catch-up succeeds.
+      - {series: 'escapement_objective_missed{task="report",instance="a"}', values: 0x8 1 0x10 stale}
+    alert_rule_test:
+      - {alertname: ObjectiveMissed, eval_time: 9m}
+      - {alertname: ObjectiveMissed, eval_time: 10m}
+      - &mailMisses
+        alertname: ObjectiveMissed
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, task: mail}
+            exp_annotations: {summary: "Task mail misses its objective; escapement status names the cause"}
+      - {<<: *mailMisses, eval_time: 21m}
+      - {<<: *mailMisses, eval_time: 22m}
+      - {alertname: ObjectiveMissed, eval_time: 33m}
+
+  - name: guesses skip a task with an objective, also without a leader
+    interval: 1m
+    input_series:
+      - {series: 'escapement_objective_missed{task="hook",instance="a"}', values: 0x25 stale}
+      - {series: 'escapement_runs_finished_total{task="hook",state="failed"}', values: 0+5x30}
+      - {series: 'escapement_runs_finished_total{task="refund",state="failed"}', values: _x25 1x5}
+      - {series: 'escapement_attempts_failed_total{task="hook"}', values: 0+5x30}
+      - {series: 'escapement_attempts_finished_total{task="hook",outcome="failed"}', values: 0+5x30}
+      - {series: 'escapement_run_start_lateness_seconds_bucket{task="hook",le="1"}', values: 0x30}
+      - {series: 'escapement_run_start_lateness_seconds_bucket{task="hook",le="5"}', values: 0+60x30}
+      - {series: 'escapement_run_start_lateness_seconds_bucket{task="hook",le="+Inf"}', values: 0+60x30}
+    alert_rule_test:
+      - {alertname: AttemptsFailing, eval_time: 30m}
+      - {alertname: HighStartLatency, eval_time: 30m}
+      - alertname: RunsFailing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, task: refund}
+            exp_annotations: {summary: "Runs of refund failed permanently"}
+
+  - name: guesses that name no task are info beside an objective
+    interval: 1m
+    input_series:
+      - {series: 'escapement_objective_missed{task="sync"}', values: 0x30}
+      - {series: 'escapement_schedule_failures{schedule="sync-acme"}', values: 1x30}
+      - {series: 'escapement_schedule_skips{schedule="sync-acme"}', values: 1x30}
+      - {series: 'escapement_queue_oldest_age_seconds{queue="bulk"}', values: 0+60x30}
+    alert_rule_test:
+      - alertname: ScheduleFailing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: info, schedule: sync-acme}
+            exp_annotations: {summary: "The latest run of schedule sync-acme failed"}
+      - alertname: ScheduleSkipping
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: info, schedule: sync-acme}
+            exp_annotations: {summary: "Schedule sync-acme is skipping ticks because an earlier run has not finished"}
+      - alertname: QueueBacklog
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: info, queue: bulk}
+            exp_annotations: {summary: "A run of queue bulk has been ready for more than five minutes"}
+
+  - name: lasting failures that retries hide
+    interval: 1m
+    input_series:
+      - {series: 'escapement_objective_missed{task="mail"}', values: 0x60}
+      - {series: 'escapement_attempts_failed_total{task="mail"}', values: 0+3x60}
+      - {series: 'escapement_attempts_finished_total{task="mail"}', values: 0+10x60}
+      - {series: 'escapement_attempts_failed_total{task="sync"}', values: 0+1x60}
+      - {series: 'escapement_attempts_finished_total{task="sync"}', values: 0+10x60}
+      - {series: 'escapement_attempts_failed_total{task="rare"}', values: 0+0.1x60}
+      - {series: 'escapement_attempts_finished_total{task="rare"}', values: 0+0.2x60}
+    alert_rule_test:
+      - {alertname: ManyFailedAttempts, eval_time: 10m}
+      - alertname: ManyFailedAttempts
+        eval_time: 60m
+        exp_alerts:
+          - exp_labels: {severity: info, task: mail}
+            exp_annotations: {summary: "Over a fifth of the attempts of mail fail, which retries may hide"}
+
+  - name: rejected enqueues, other than duplicates
+    interval: 1m
+    input_series:
+      - {series: 'escapement_enqueues_rejected_total{task="mail",reason="overloaded"}', values: _x25 1x30}
+      - {series: 'escapement_enqueues_rejected_total{task="sync",reason="conflict"}', values: 0+5x55}
+    alert_rule_test:
+      - {alertname: EnqueuesRejected, eval_time: 10m}
+      - alertname: EnqueuesRejected
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: info, task: mail, reason: overloaded}
+            exp_annotations: {summary: "Calls to enqueue mail were rejected: overloaded"}
+      - {alertname: EnqueuesRejected, eval_time: 50m}
