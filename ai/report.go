@@ -130,6 +130,12 @@ func (b *reportBuilder) describeTask(ctx context.Context, task string, r *Report
 		name := time.Now().UTC().AddDate(0, 0, i+1-len(week)).Format("Monday, 2006-01-02")
 		r.Facts = append(r.Facts, Fact{name, fmt.Sprintf("%s, %s failed, median %s, p99.5 %s", formatRuns(f.Runs), formatCount(f.Failed), formatDuration(f.Median), formatDuration(f.P995))})
 	}
+
+	suggestion, err := suggestObjective(ctx, b.sched, task, objectiveDays)
+	if err != nil {
+		return err
+	}
+	r.Facts = append(r.Facts, suggestion.facts()...)
 	return cmp.Or(
 		b.addFailures(ctx, r, scheduler.RunFilter{Tasks: []string{task}, From: time.Now().Add(-lastWeek)}),
 		b.addLatestComparison(ctx, r, scheduler.RunFilter{Tasks: []string{task}}),

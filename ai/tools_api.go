@@ -17,7 +17,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-const readAPIAbout = "Read the console's API. Paths: tasks (descriptions, parameters), nodes (workers, labels, health), sites, " +
+const readAPIAbout = "Read the console's API. Paths: tasks (descriptions, parameters), nodes (workers, labels, health), sites, objectives, " +
 	"audit?target= (who changed or paused what), queues/{name} (when a backlog clears, tripped keys), " +
 	"forecast?schedules=50&from=&to= (what will start), runs?parent={id} (steps), runs/{id}/retry-plan, runs/{id}/log. An empty path lists more."
 
@@ -47,6 +47,7 @@ var apiRoutes = map[string]apiRoute{
 	"lint":                       {scans: true},
 	"meta":                       {},
 	"nodes":                      {bounds: url.Values{"omit_tenants": {"true"}}, ownBounds: url.Values{"omit_queues": {"true"}}, omit: []string{"alerts", "health", "stats"}},
+	"objectives":                 {},
 	"operations/{id}":            {},
 	"overview":                   {ownBounds: url.Values{"brief": {"true"}}},
 	"pulse":                      {scans: true},

@@ -546,11 +546,20 @@ func (ts *toolset) taskStats(ctx context.Context, _ Caller, in struct {
 	Task     string `json:"task,omitzero"`
 	Schedule string `json:"schedule,omitzero" about:"instead of task"`
 	Days     int    `json:"days,omitzero" about:"56 at most; default 7; 1 to 3 returns hourly rows"`
+
+	Objective bool `json:"objective,omitzero" about:"suggest one, as code"`
 },
 ) (any, error) {
 	if (in.Task == "") == (in.Schedule == "") {
 		return nil, fmt.Errorf("set exactly one of task and schedule: %w", scheduler.ErrInvalid)
 	}
+	if in.Objective && in.Task == "" {
+		return nil, fmt.Errorf("an objective belongs to a task, so set task: %w", scheduler.ErrInvalid)
+	}
+	if in.Objective {
+		return suggestObjective(ctx, ts.sched, in.Task, min(cmp.Or(max(in.Days, 0), objectiveDays), objectiveDays))
+	}
+
 	now, n := time.Now(), min(cmp.Or(max(in.Days, 0), 7), 56)
 	filter := scheduler.RunFilter{Schedule: in.Schedule}
 	if in.Task != "" {
