@@ -71,8 +71,8 @@ func TestWelcome_AlertsAndOutlastsLongOutage(t *testing.T) {
 		f.mail.down.Store(true)
 		f.post(t, "/welcomes", "ann@example.com", http.StatusAccepted)
 		s.Advance(20 * time.Hour) // the default retries never last this long
-		if f.alerts.Load() == 0 {
-			t.Error("got no alert during the outage")
+		if n := f.alerts.Load(); n != 1 {
+			t.Errorf("got %d alerts during the outage, want 1", n)
 		}
 
 		f.mail.down.Store(false)
@@ -134,6 +134,24 @@ func TestReport_CatchesUpAfterOutage(t *testing.T) {
 		err := f.app.db.QueryRow("SELECT day FROM reports WHERE signups = 1").Scan(&got)
 		if want := "2000-01-02"; err != nil || got != want {
 			t.Errorf("got the sign-up on %q and error %v, want %s", got, err, want)
+		}
+	})
+}
+
+func TestReport_AlertsWhenLeftPaused(t *testing.T) {
+	runApp(t, func(t *testing.T, s *schedulertest.Scheduler, f *fixture) {
+		f.post(t, "/signups", "ann@example.com", http.StatusCreated)
+		s.Advance(4 * day)
+		if n := f.alerts.Load(); n > 0 {
+			t.Errorf("got %d alerts during a whole trial, want none", n)
+		}
+
+		if err := s.PauseSchedule(t.Context(), "report"); err != nil {
+			t.Fatal(err)
+		}
+		s.Advance(day)
+		if n := f.alerts.Load(); n != 1 {
+			t.Errorf("got %d alerts after a day without a report, want 1", n)
 		}
 	})
 }

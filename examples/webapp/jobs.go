@@ -18,11 +18,14 @@ const mailQueue = "mail"
 
 var retryForADay = scheduler.Retry(scheduler.Backoff{Initial: 10 * time.Second, Jitter: 0.1, Attempts: 34})
 
+var mailInTime = scheduler.Expect(scheduler.Objective{Within: 15 * time.Minute})
+
 // Each takes an account's mail address.
 var (
-	Trial    = scheduler.NewJob[string]("trial", scheduler.Timeout(time.Minute), scheduler.StrictRetry())
-	Welcome  = scheduler.NewJob[string]("trial.welcome", scheduler.Timeout(time.Minute), scheduler.InQueue(mailQueue), retryForADay)
-	Reminder = scheduler.NewJob[string]("trial.reminder", scheduler.Timeout(time.Minute), scheduler.InQueue(mailQueue), retryForADay)
+	Trial = scheduler.NewJob[string]("trial", scheduler.Timeout(time.Minute), scheduler.StrictRetry(),
+		scheduler.Expect(scheduler.Objective{Within: remindAfter + 24*time.Hour}))
+	Welcome  = scheduler.NewJob[string]("trial.welcome", scheduler.Timeout(time.Minute), scheduler.InQueue(mailQueue), retryForADay, mailInTime)
+	Reminder = scheduler.NewJob[string]("trial.reminder", scheduler.Timeout(time.Minute), scheduler.InQueue(mailQueue), retryForADay, mailInTime)
 )
 
 // AddJobs registers the handlers and the schedule with a scheduler that has not started.
@@ -32,7 +35,8 @@ func (a *App) AddJobs(s *scheduler.Scheduler) error {
 		scheduler.WithFunc(Welcome, a.welcome),
 		scheduler.WithFunc(Reminder, a.remind),
 		scheduler.WithCron("report", "0 6 * * *", a.report, scheduler.Timeout(time.Minute), retryForADay,
-			scheduler.CatchUp{Policy: scheduler.CatchUpAll}, scheduler.Overlap(scheduler.OverlapQueue(30))),
+			scheduler.CatchUp{Policy: scheduler.CatchUpAll}, scheduler.Overlap(scheduler.OverlapQueue(30)),
+			scheduler.Expect(scheduler.Objective{Within: time.Hour, Every: 26 * time.Hour})),
 	)
 }
 
