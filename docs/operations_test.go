@@ -96,14 +96,14 @@ func TestDocs_ListEveryMetric(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile("monitoring.md")
+	page, err := os.ReadFile("reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for line := range strings.Lines(string(source)) {
 		name, ok := strings.CutPrefix(line, "//\tescapement.")
 		if name, _, _ = strings.Cut(name, " "); ok && !strings.Contains(string(page), "| `"+name+"` |") {
-			t.Errorf("monitoring.md does not list escapement.%s", name)
+			t.Errorf("reference/metrics.md does not list escapement.%s", name)
 		}
 	}
 }
@@ -115,7 +115,7 @@ var (
 
 // An alert on a misspelled metric silently never fires.
 func TestAlerts_UseExistingMetrics(t *testing.T) {
-	page, err := os.ReadFile("monitoring.md")
+	page, err := os.ReadFile("reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
