@@ -13,7 +13,7 @@ import (
 var sliceSize = threshold.New(4096, 1)
 
 // maxScanRestarts limits how often rebuilds make a scan start over. The last try keeps
-// the lock, which costs less than each of those rebuilds did.
+// the lock, other than for a lookup, which costs less than each of those rebuilds did.
 const maxScanRestarts = 2
 
 // A scan is a read of the dispatcher whose cost grows with the backlog. It holds the lock
@@ -73,8 +73,17 @@ func (s *scan) spend(n int) {
 	s.work += n
 }
 
-// unlocked calls f without the lock. Use it for the state, and for large allocations and sorts.
+// unlocked calls f without the lock, if the scan can still start over. Use it for large
+// allocations and sorts.
 func (s *scan) unlocked(f func()) {
+	if s.keepsLock { // after a rebuild, it would find no partitions
+		f()
+		return
+	}
+	s.release(f)
+}
+
+func (s *scan) release(f func()) {
 	s.endSlice()
 	s.d.mu.Unlock()
 	defer func() {
@@ -96,7 +105,7 @@ func (s *scan) endSlice() {
 
 // lookUp calls read with the state's lock instead of the dispatcher's.
 func (s *scan) lookUp(view StateView, read func(*store.State)) {
-	s.unlocked(func() { view(read) })
+	s.release(func() { view(read) })
 }
 
 // liveRun looks up an unfinished run, and returns nil if there is none.

@@ -86,6 +86,12 @@ func TestLongScan_SurvivesRebuilds(t *testing.T) {
 		t.Errorf("with a rebuild after each slice: got %d runs, want %d", got, n)
 	}
 
+	w.d.ObserveScans(ignoreWork, func() { w.d.Dropped(w.st) })
+	waits, demand := w.d.Waits(dispatch.BacklogQuery{})["default"].Runs, w.d.Demand()["default"].Runs
+	if first := w.d.Backlog(dispatch.BacklogQuery{}).Queues["default"].First; waits != n || demand != n || first.ID != w.runs[0] {
+		t.Errorf("with a rebuild whenever the lock is free: got %d and %d runs from %v, want %d from %v", waits, demand, first.ID, n, w.runs[0])
+	}
+
 	for _, r := range backlogReads {
 		w.d.Lead(w.st, true)
 		between(func() { w.d.Lead(w.st, false) })
