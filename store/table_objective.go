@@ -58,6 +58,9 @@ func (s *State) followObjectives() {
 			tracker = &objectiveTracker{summary: objective.NewSummary(objective.Target(*declared), s.meta.Index, s.meta.Elapsed)}
 			t.byTask[task], added[task] = tracker, tracker
 		default:
+			if objective.Target(*declared).NeedsFinerBuckets(tracker.summary.Target) {
+				tracker.unfinished, added[task] = [2]objective.Unfinished{}, tracker
+			}
 			tracker.summary.SetTarget(objective.Target(*declared), s.meta.Elapsed)
 		}
 		t.changed[task] = struct{}{}
@@ -66,7 +69,7 @@ func (s *State) followObjectives() {
 	s.indexUnfinished(added)
 }
 
-// indexUnfinished adds the unfinished runs to new trackers. It is the only scan of the runs.
+// indexUnfinished adds the unfinished runs to trackers that have none. It is the only scan of the runs.
 func (s *State) indexUnfinished(trackers map[string]*objectiveTracker) {
 	if len(trackers) == 0 {
 		return

@@ -113,6 +113,12 @@ func (u *Unfinished) AppendDue(due []Bucket, now, shift int64) []Bucket {
 // Len returns the number of buckets.
 func (u *Unfinished) Len() int { return len(u.buckets) }
 
+// NeedsFinerBuckets reports whether an [Unfinished] that was filled under old must be built anew.
+// Its buckets would otherwise hide runs that are overdue under t behind newer ones.
+func (t Target) NeedsFinerBuckets(old Target) bool {
+	return t.Within > 0 && baseLevel(t.Within) < baseLevel(old.Within)
+}
+
 func baseLevel(within int64) int {
 	width := max(cmp.Or(within/bucketsPerWithin, int64(time.Minute)), int64(time.Second))
 	return bits.Len64(uint64(width)) - 1

@@ -50,6 +50,21 @@ func TestLongDeploy_AppliesObjectiveToStoredRuns(t *testing.T) {
 	})
 }
 
+// A restart would count the runs anew, so the change comes from a worker.
+func TestLongRemoteWorker_ShorterDeadlineAppliesAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithTasks("charge"))
+		remotetest.StartWorker(t, s, expecting(scheduler.Objective{Within: 30 * day}), scheduler.WithApp("billing", 1))
+		apitest.NoError(t, s.PauseQueue(t.Context(), scheduler.DefaultQueue))
+		apitest.Enqueue(t, s, charge, script{})
+		time.Sleep(11 * minute)
+		apitest.Enqueue(t, s, charge, script{})
+
+		remotetest.StartWorker(t, s, expecting(tenMinutes), scheduler.WithApp("billing", 2))
+		wantMissed(t, s, 2*check, "with the shorter deadline", "1 of 2 runs", "paused")
+	})
+}
+
 func TestLongRestart_KeepsMissesAndProblem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var p pager
