@@ -92,6 +92,30 @@ func TestRelay_RejectionsPreserveOrder(t *testing.T) {
 	}
 }
 
+// Neither the bisection of a batch nor a duplicate is a rejection.
+func TestRelay_CountsRejectedRowOnce(t *testing.T) {
+	reader := sdkmetric.NewManualReader()
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		p := newSQLiteFixture(t)
+		p.enqueue(t, holding("a"), holding("a"), scheduler.NewJob[int]("lost").With(0), holding("b"))
+		p.relay(t, s.Scheduler)
+		s.Advance(100 * time.Millisecond) // before the row is retried
+
+		var collected metricdata.ResourceMetrics
+		apitest.NoError(t, reader.Collect(t.Context(), &collected))
+		counted := make(map[string]int64)
+		for _, m := range collected.ScopeMetrics[0].Metrics {
+			if sum, ok := m.Data.(metricdata.Sum[int64]); ok && m.Name == "escapement.enqueues.rejected" {
+				for _, point := range sum.DataPoints {
+					reason, _ := point.Attributes.Value("reason")
+					counted[reason.AsString()] += point.Value
+				}
+			}
+		}
+		apitest.WantEqual(t, "rejections", counted, map[string]int64{"unknown_task": 1})
+	}, scheduler.WithHandler(ship, doShip), scheduler.WithMeterProvider(sdkmetric.NewMeterProvider(sdkmetric.WithReader(reader))))
+}
+
 func TestRelay_ReportsDroppedDuplicates(t *testing.T) {
 	var logs strings.Builder
 	reader := sdkmetric.NewManualReader()

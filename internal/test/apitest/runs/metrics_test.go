@@ -110,6 +110,26 @@ func TestLongMetrics_CountEachRejectedEnqueueOnce(t *testing.T) {
 	})
 }
 
+func TestLongMetrics_CountEachRejectionOfStandbyOnce(t *testing.T) {
+	dir := t.TempDir()
+	start := func(reader metric.Reader) *scheduler.Scheduler {
+		return apitest.StartRealTime(t, scheduler.WithDataDir(dir), remote.WithStandby(), scheduler.WithMeterProvider(metric.NewMeterProvider(metric.WithReader(reader))),
+			scheduler.WithTasks("mail"), scheduler.WithQueue("full", scheduler.Queue{MaxWaiting: 1}))
+	}
+	ofOwner, ofStandby := metric.NewManualReader(), metric.NewManualReader()
+	mail := scheduler.NewJob[string]("mail")
+	apitest.Enqueue(t, start(ofOwner), mail, "", scheduler.InQueue("full"))
+	standby := start(ofStandby)
+
+	for _, option := range []scheduler.RunOption{scheduler.InQueue("full"), scheduler.Timeout(-time.Second)} {
+		if _, err := mail.Enqueue(t.Context(), standby, "", option); err == nil {
+			t.Fatal("the run was accepted")
+		}
+	}
+	apitest.WantEqual(t, "owner", readMetric(t, ofOwner, "enqueues.rejected"), map[string]float64{"reason=overloaded,task=mail": 1})
+	apitest.WantEqual(t, "standby", readMetric(t, ofStandby, "enqueues.rejected"), map[string]float64{"reason=invalid,task=_OTHER": 1})
+}
+
 func TestMetrics_DueAgeIncludesRunsBehindOrderedKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reader := metric.NewManualReader()
