@@ -8,7 +8,7 @@ import (
 )
 
 // The alert rules get the maxListedQueues queues with the longest waits, and those with a tripped
-// breaker. Any other queue can only raise a backlog alert, which depends on no other alert. So a
+// breaker. Any other queue can only raise a backlog alert, which covers no other alert. So a
 // complete response adds those queues one at a time.
 
 // forEachWaitingQueue visits the queues in in.allWaiting that have a ready run. alert is nil
@@ -41,7 +41,7 @@ func (h *overviewHTTPHandler) forEachWaitingQueue(q *apiRequest, in *alertRuleIn
 			if err != nil {
 				return err
 			}
-			alert = alerting.NewQueueAlert(&queue, blocker)
+			alert = in.NewQueueAlert(&queue, blocker)
 			visit(row, &alert)
 		}
 		return nil
@@ -51,12 +51,13 @@ func (h *overviewHTTPHandler) forEachWaitingQueue(q *apiRequest, in *alertRuleIn
 // spoolAllQueues writes evaluated and the alerts of the remaining queues to alerts, most severe
 // first. It writes the row of every waiting queue to rows, unless that is nil.
 func (h *overviewHTTPHandler) spoolAllQueues(q *apiRequest, in *alertRuleInput, evaluated []alerting.Alert, alerts, rows *spooledList) error {
+	all := evaluated
 	for len(evaluated) > 0 && alerting.CompareLevels(evaluated[0], alerting.Alert{Level: alerting.QueueLevel}) <= 0 {
 		alerts.add(new(newNeed(&evaluated[0])))
 		evaluated = evaluated[1:]
 	}
 	err := h.forEachWaitingQueue(q, in, func(row *Queue, alert *alerting.Alert) {
-		if alert != nil {
+		if alert != nil && alert.CoveredBy(all) == nil {
 			alerts.add(new(newNeed(alert)))
 		}
 		if rows != nil {

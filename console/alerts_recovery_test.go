@@ -123,6 +123,21 @@ func TestLongRecovery_PartialOutageOutlastsBaselineAndLull(t *testing.T) {
 	})
 }
 
+// At night, 15 failures per period are fewer than 20, and no spike after those of the day.
+func TestLongRecovery_TotalOutageOutlastsBaselineAndLull(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var hook webhookReceiver
+		s := apitest.Start(t, remitHandler, hook.option(console.Webhook{}))
+		remitMany(t, s, 400, 1, time.Millisecond)
+		hook.expect(t, "firing remit keeps failing with the same error")
+		remitMany(t, s, 30, 1, time.Minute)
+		hook.expect(t)
+
+		remitMany(t, s, 1, 0, 16*time.Minute)
+		hook.expect(t, "resolved remit")
+	})
+}
+
 // Nobody is at fault: a batch with the usual share of bad inputs ends with one.
 func TestLongRecovery_UsualFailuresHoldNoAlert(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -203,6 +218,27 @@ func TestLongFilter_RejectedAlertCoversNoOther(t *testing.T) {
 		time.Sleep(7 * time.Minute)
 		noCause.expect(t, `firing remit keeps failing: task "remit"`)
 		noQueue.expect(t)
+	})
+}
+
+func TestLongFilter_RejectedLackOfWorkerHidesNoBacklog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var all, backlogs, otherKinds, otherTasks webhookReceiver
+		filtered := func(name string, to *webhookReceiver, filter func(console.Need) bool) scheduler.Option {
+			return console.WithWebhook(console.Webhook{URL: "https://" + name + ".invalid/", Transport: to, Filter: filter})
+		}
+		s := apitest.Start(t, scheduler.WithTasks("orphan"), all.option(console.Webhook{}),
+			filtered("backlogs", &backlogs, func(n console.Need) bool { return n.Kind == "queue" }),
+			filtered("kinds", &otherKinds, func(n console.Need) bool { return n.Kind != "no_worker" }),
+			filtered("tasks", &otherTasks, func(n console.Need) bool { return n.Values.Task != "orphan" }))
+		apitest.Enqueue(t, s, scheduler.NewJob[int]("orphan"), 0)
+		time.Sleep(2 * time.Minute)
+
+		all.expect(t, "firing No worker for orphan")
+		backlogs.expect(t, "firing Backlog in default")
+		otherKinds.expect(t, `task "orphan" cannot run`)
+		otherTasks.expect(t)
+		apitest.WantEqual(t, "alerts shown", len(alertsOf(t, s)), 1)
 	})
 }
 

@@ -130,6 +130,59 @@ func TestLongJobs_SecretsOfCommandAreNotSent(t *testing.T) {
 	})
 }
 
+func TestLongJobs_SecretsOfCommandAreNotSentWithObjective(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var mail mailbox
+		catalog, commands := backupCommand()
+		catalog.Set(map[string]taskinfo.Summary{"backup": {CommandLine: "pg_dump", MaskLine: strings.NewReplacer("hunter2", "***").Replace}})
+		apitest.Start(t, commands, mail.option(), scheduler.WithCron("backup", "1 0 * * *", func(context.Context) error {
+			return scheduler.Permanent(errors.New("exit code 1: hunter2 was refused"))
+		}, scheduler.Expect(scheduler.Objective{Within: time.Hour})))
+		time.Sleep(3 * time.Minute)
+
+		apitest.WantLines(t, "mail", mail.Take(), "backup misses its objective")
+		wantContains(t, "mail", mail.last.Load().Body, "exit code 1: *** was refused")
+	})
+}
+
+func TestLongJobs_UnscheduledFailureLastsUntilRepair(t *testing.T) {
+	task := scheduler.NewJob[bool]("backup") // the input says whether it works
+	succeed := func(t *testing.T, s *scheduler.Scheduler) { t.Helper(); apitest.Enqueue(t, s, task, true) }
+	for name, tc := range map[string]struct {
+		attempts uint32
+		repair   func(*testing.T, *scheduler.Scheduler)
+	}{
+		"success":               {1, succeed},
+		"success after retries": {5, succeed},
+		"deletion": {1, func(t *testing.T, s *scheduler.Scheduler) {
+			t.Helper()
+			apitest.NoError(t, apitest.ErrOf(s.DeleteMany(t.Context(), scheduler.RunFilter{Tasks: []string{"backup"}})))
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var hook webhookReceiver
+				_, commands := backupCommand()
+				s := apitest.Start(t, commands, hook.option(console.Webhook{}), scheduler.WithFunc(task, func(_ context.Context, works bool) error {
+					if works {
+						return nil
+					}
+					return errors.New("exit code 1")
+				}))
+				apitest.Enqueue(t, s, task, false, apitest.ExactBackoff(30*time.Second, tc.attempts))
+				time.Sleep(80 * time.Minute)
+				for _, message := range hook.Take() {
+					wantContains(t, "a message before the repair", message, "firing backup failed")
+				}
+
+				tc.repair(t, s)
+				time.Sleep(30 * time.Second)
+				hook.expect(t, "resolved backup failed")
+			})
+		})
+	}
+}
+
 func TestLongJobs_RepeatsAtMostHourly(t *testing.T) {
 	for name, tc := range map[string]struct {
 		cron     string

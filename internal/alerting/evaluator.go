@@ -27,6 +27,9 @@ type Evaluator struct {
 	filter      func(Alert) bool // selects the cluster-wide alerts that the receiver gets; nil for all
 	recurrences *recurrenceLog   // nil for a hub
 
+	incidents notify.IncidentStore[Alert] // the receiver's; nil if there is none
+	jobJudge  failing.OutageJudge
+
 	// allReadiness makes the readiness of every node a cluster-wide alert, for a receiver
 	// that only the leader can reach.
 	allReadiness bool
@@ -152,6 +155,22 @@ func (e *Evaluator) ObserveCluster(ctx context.Context, in *Input) (active notif
 		return present[key] || unavailable[a.Values.Node] && resource == health.Self
 	}
 	return active, nil
+}
+
+// openAlerts returns the alerts of a kind that have an open incident, as they were sent.
+func (e *Evaluator) openAlerts(ctx context.Context, kind string) (alerts []Alert, _ error) {
+	if e.incidents == nil {
+		return nil, nil
+	}
+	for r, err := range e.incidents.All(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		if r.Value.Problem.Kind == kind && r.Value.Resolved.IsZero() {
+			alerts = append(alerts, r.Value.Problem)
+		}
+	}
+	return alerts, nil
 }
 
 // isOutdated reports whether a is a health alert about a schedule that no longer fails.

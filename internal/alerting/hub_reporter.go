@@ -35,6 +35,7 @@ func NewHubSource(s *scheduler.Scheduler, w Workload) sitestatus.AlertSource {
 	r := &hubReporter{sched: s, evaluator: NewEvaluator(s, w)}
 	r.evaluator.allReadiness = true
 	r.tracker = notify.IncidentTracker[Alert]{Store: records.Open[notify.Incident[Alert]](s, "console.webhook.hub"), Delay: DefaultDelay}
+	r.evaluator.incidents = r.tracker.Store
 	return r.check
 }
 
@@ -51,7 +52,7 @@ func (r *hubReporter) check(ctx context.Context, connected time.Duration) (alert
 	if err := r.tracker.Observe(ctx, active); err != nil {
 		return nil, err
 	}
-	_ = r.evaluator.updateOutages(ctx, in, r.tracker.Store) // the next check repeats it, and the hub must get the alerts
+	_ = r.evaluator.updateOutages(ctx, in) // the next check repeats it, and the hub must get the alerts
 
 	listed := make(map[string]*listedIncident)
 	for record, err := range r.tracker.Store.All(ctx) {

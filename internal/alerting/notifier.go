@@ -103,6 +103,7 @@ func (n *Notifier) Run(ctx context.Context) {
 		cluster.legacy = cluster.store
 		cluster.store = records.Open[notify.Incident[Alert]](n.Scheduler, space+".recipients")
 	}
+	evaluator.incidents = cluster.store
 	if n.PlainText {
 		cluster.merger = &symptomMerger{incidents: cluster.store, recipients: n.Recipients, reported: make(map[string]time.Time)}
 	}
@@ -225,7 +226,7 @@ func (n *Notifier) check(ctx context.Context, source alertSource, tracker *notif
 	if err := tracker.Observe(ctx, active); err != nil {
 		return pause, err
 	}
-	return pause, n.evaluator.updateOutages(ctx, in, source.store)
+	return pause, n.evaluator.updateOutages(ctx, in)
 }
 
 // describeFailures reports the latest failed delivery. That raises an alert in turn,
@@ -256,7 +257,8 @@ func (n *Notifier) newNotification(ctx context.Context, incident notify.Incident
 		ID: incident.ID, Status: "firing", Source: n.Source, ConsoleURL: n.ConsoleURL,
 		FiredAt: incident.Opened, ResolvedAt: incident.Resolved, Alert: incident.Problem, Labels: incident.Labels,
 	}
-	msg.Alert.Proof = internals.Node(n.Scheduler).Commands().MaskOutput(msg.Alert.Values.Task, msg.Alert.Proof) // it may quote stderr
+	commands, task := internals.Node(n.Scheduler).Commands(), msg.Alert.Values.Task
+	msg.Alert.Text, msg.Alert.Proof = commands.MaskOutput(task, msg.Alert.Text), commands.MaskOutput(task, msg.Alert.Proof) // they may quote stderr
 	if n.OmitOutput {
 		msg.Alert.removeRunErrors()
 	}

@@ -11,7 +11,7 @@ func (in *Input) isReplaced(a *Alert) bool {
 		return false
 	case a.Kind == "cause", a.Kind == "ticks", a.Kind == "job" && a.Values.Retrying == 0:
 		return in.Objectives.CoversFailures(task)
-	case a.Kind == "job", a.Kind == "no_worker", a.Kind == "health" && a.problem().Guessed():
+	case a.Kind == "job", a.Kind == "no_worker", a.Kind == "queue", a.Kind == "health" && a.problem().Guessed():
 		return in.Objectives.CoversDelays(task)
 	}
 	return false

@@ -9,7 +9,6 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node/failing"
-	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/internal/redact"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -61,18 +60,17 @@ func newQuietCause(o failing.OpenOutage, last *store.Run) Cause {
 
 // updateOutages opens an outage for each frequent cause of in that has an incident, and deletes the
 // outages that have ended.
-func (e *Evaluator) updateOutages(ctx context.Context, in *Input, incidents notify.IncidentStore[Alert]) error {
+func (e *Evaluator) updateOutages(ctx context.Context, in *Input) error {
 	if len(in.Causes)+len(in.endedOutages) == 0 {
 		return nil
 	}
+	sent, err := e.openAlerts(ctx, "cause")
+	if err != nil {
+		return err
+	}
 	reported := make(map[string]bool)
-	for r, err := range incidents.All(ctx) {
-		if err != nil {
-			return err
-		}
-		if a := &r.Value.Problem; a.Kind == "cause" && r.Value.Resolved.IsZero() {
-			reported[a.Values.Cause] = true
-		}
+	for i := range sent {
+		reported[sent[i].Values.Cause] = true
 	}
 
 	replica := internals.Node(e.sched).Replica

@@ -41,22 +41,25 @@ func allAlerts(in *Input) []Alert {
 }
 
 func withoutRedundant(alerts []Alert) []Alert {
-	return slices.DeleteFunc(slices.Clone(alerts), func(n Alert) bool { return n.coveredBy(alerts) != nil })
+	return slices.DeleteFunc(slices.Clone(alerts), func(n Alert) bool { return n.CoveredBy(alerts) != nil })
 }
 
 // covers reports whether alert n makes another redundant. Of the alerts about one failure,
 // the most detailed remains: job, then cause, then ticks, then health. A health warning
 // that blames no job also yields to an alert of the overview about its task or schedule.
+// A backlog yields to the lack of a worker that causes it.
 func (n *Alert) covers(other *Alert) bool {
 	sameTask := n.Values.Task != "" && n.Values.Task == other.Values.Task
 	sameSchedule := n.Values.Schedule != "" && n.Values.Schedule == other.Values.Schedule
 	byJob, byCause := n.Kind == "job", n.Kind == "cause"
 	atSite := n.Values.Site != "" || other.Values.Site != "" // its names are not the hub's
-	if atSite || n.reportsUnsettled() || !sameTask && !sameSchedule {
+	if atSite || n.reportsUnsettled() || n.Kind == "queue" || !sameTask && !sameSchedule {
 		return false
 	}
 
 	switch p := other.problem(); {
+	case other.Kind == "queue":
+		return n.Kind == "no_worker" || n.problem().Is(health.TaskUnschedulable)
 	case other.Kind == "cause":
 		return byJob
 	case other.Kind == "ticks":

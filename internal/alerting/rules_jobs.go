@@ -66,6 +66,30 @@ func (e *Evaluator) loadJobs(ctx context.Context, in *Input) error {
 			in.jobs[job] = recent
 		}
 	}
+	return e.loadUnrecoveredJobs(ctx, in)
+}
+
+// loadUnrecoveredJobs adds to in.jobs the reported commands that have not succeeded since their
+// last failure, however old that is. A schedule's verdict does the same for its runs.
+func (e *Evaluator) loadUnrecoveredJobs(ctx context.Context, in *Input) error {
+	sent, err := e.openAlerts(ctx, "job")
+	if err != nil {
+		return err
+	}
+	for i := range sent {
+		job := failing.Job{Task: sent[i].Values.Task}
+		if _, isRecent := in.jobs[job]; isRecent {
+			continue
+		}
+		outage := failing.OpenOutage{Task: job.Task, Since: sent[i].Since.UnixNano()}
+		run, err := e.jobJudge.LastFailure(ctx, internals.Node(e.sched).Replica, outage)
+		if err != nil {
+			return err
+		}
+		if run != nil && run.State == store.Failed {
+			in.jobs[job] = failing.Recent{Run: run}
+		}
+	}
 	return nil
 }
 

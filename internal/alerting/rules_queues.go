@@ -48,20 +48,21 @@ func (in *Input) IsBacklogged(q *Queue) bool {
 func queueAlerts(in *Input) (alerts []Alert) {
 	for i := range in.Queues {
 		if q := &in.Queues[i]; in.RaisesQueueAlert(q) {
-			alerts = append(alerts, NewQueueAlert(q, in.Blockers[q.Name]))
+			alerts = append(alerts, in.NewQueueAlert(q, in.Blockers[q.Name]))
 		}
 	}
 	return append(alerts, in.RemainingAlerts...)
 }
 
-// RaisesQueueAlert reports whether q has a backlog, other than of a task that has its own alert.
+// RaisesQueueAlert reports whether q has a backlog, other than of runs that are held after a crash.
 func (in *Input) RaisesQueueAlert(q *Queue) bool {
 	held := q.Gates["crash_hold"] > 0 && len(q.Gates) == 1
-	return in.IsBacklogged(q) && !held && !slices.ContainsFunc(in.Unschedulable, func(r scheduler.Run) bool { return r.ID == q.Oldest.ID })
+	return in.IsBacklogged(q) && !held
 }
 
-// NewQueueAlert returns the alert about the backlog of q.
-func NewQueueAlert(q *Queue, b Blocker) Alert {
+// NewQueueAlert returns the alert about the backlog of q. If the oldest run lacks a worker, it names
+// that run's task, whose alert then covers it.
+func (in *Input) NewQueueAlert(q *Queue, b Blocker) Alert {
 	if b.Gate == "" {
 		b.Gate = MainGate(q)
 	}
@@ -69,6 +70,9 @@ func NewQueueAlert(q *Queue, b Blocker) Alert {
 		Kind: "queue", Level: QueueLevel, Since: q.Oldest.Due, Title: "Backlog in " + q.Name,
 		Text:   fmt.Sprintf("%s Waiting runs: %d.", describeGate(q, b), q.Waiting),
 		Values: About{Queue: q.Name, Run: q.Oldest.ID, Count: q.Waiting, Limit: q.Limit, Wait: q.Longest, Gate: b.Gate, Subject: b.subject()},
+	}
+	if i := slices.IndexFunc(in.Unschedulable, func(r scheduler.Run) bool { return r.ID == q.Oldest.ID }); i >= 0 {
+		n.Values.Task, n.Text = in.Unschedulable[i].Task, fmt.Sprintf("Its oldest run has no worker. Waiting runs: %d.", q.Waiting)
 	}
 	if b.Holder != "" {
 		n.Text += " " + strings.ToUpper(b.Holder[:1]) + b.Holder[1:] + "."

@@ -33,7 +33,7 @@ func (e *Evaluator) selectAlerts(ctx context.Context, in *Input, alerts []Alert)
 
 	selected := make(map[string]Alert)
 	for i := range accepted {
-		if accepted[i].coveredBy(accepted) == nil {
+		if accepted[i].CoveredBy(accepted) == nil {
 			selected[accepted[i].key()] = forms[i]
 		}
 	}
@@ -44,14 +44,14 @@ func (e *Evaluator) selectAlerts(ctx context.Context, in *Input, alerts []Alert)
 // where it has none. A filter that mutes a task or a queue thus mutes both.
 func sentForm(a *Alert, all []Alert) Alert {
 	form := a.forWebhook()
-	if cover := a.coveredBy(all); cover != nil {
+	if cover := a.CoveredBy(all); cover != nil {
 		form.Values.Task, form.Values.Queue = cmp.Or(a.Values.Task, cover.Values.Task), cmp.Or(a.Values.Queue, cover.Values.Queue)
 	}
 	return form
 }
 
-// coveredBy returns the first of alerts that makes n redundant, or nil.
-func (n *Alert) coveredBy(alerts []Alert) *Alert {
+// CoveredBy returns the first of alerts that makes n redundant, or nil.
+func (n *Alert) CoveredBy(alerts []Alert) *Alert {
 	if n.Values.Task == "" && n.Values.Schedule == "" {
 		return nil
 	}
