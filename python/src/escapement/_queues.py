@@ -19,8 +19,9 @@ class Rate(TypedDict, total=False):
 class Breaker(TypedDict, total=False):
     """Trips when a share of at least min attempts has failed within a period.
 
-    max_pause limits the time between its probes. on_retry_after excludes the other fields: a
-    handler that raises RetryAfter then holds its queue or key for that long.
+    max_pause limits the time between its probes. on_retry_after excludes the other fields: a Go
+    handler or HTTP task that asks for a delay then holds its queue or key for that long. A Python
+    handler cannot ask for one, so use max_pause for its queue.
     """
 
     share: float
