@@ -36,6 +36,30 @@ func ExampleQueue_ordered() {
 	// delete
 }
 
+// The service refuses one call, and the whole queue waits for as long as it asks.
+func ExampleBreaker_onRetryAfter() {
+	ctx := context.Background()
+	push := scheduler.NewJob[string]("crm.push", scheduler.Timeout(time.Minute), scheduler.InQueue("crm"))
+	s := begin(
+		scheduler.WithQueue("crm", scheduler.Queue{Limit: 8, Breaker: scheduler.Breaker{OnRetryAfter: true}}),
+		scheduler.WithFunc(push, func(context.Context, string) error {
+			return scheduler.RetryAfter(errors.New("429 Too Many Requests"), time.Hour)
+		}),
+	)
+	defer s.Shutdown(ctx)
+
+	// With one attempt, the refusal ends this run.
+	refused, err := push.Enqueue(ctx, s, "ada", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
+	if err != nil {
+		log.Fatal(err)
+	}
+	if _, err := s.Await(ctx, refused.ID()); err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(blockingGate(ctx, s, push.With("grace")))
+	// Output: breaker
+}
+
 // A deployment occupies the staging environment even while it waits for a signal.
 func ExampleQueue_maxActive() {
 	ctx := context.Background()

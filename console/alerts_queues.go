@@ -33,7 +33,7 @@ func (h *overviewHTTPHandler) loadQueues(q *apiRequest, in *alertRuleInput) erro
 
 	var tripped []listingRank
 	for queue := range queuesInScope(q, h.sched) {
-		if stopped, keys := failing.Breakers(&queue); stopped || keys > 0 {
+		if stopped, keys := failing.Breakers(internals.Node(h.sched).Replica, &queue); stopped || keys > 0 {
 			tripped = append(tripped, listingRank{name: queue.Name, waiting: reader.counts[queue.Name].waiting()})
 		}
 	}

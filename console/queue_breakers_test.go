@@ -40,6 +40,17 @@ func refusedUntil(end time.Time, longest time.Duration) scheduler.Option {
 // holdGauges returns the sums of the metrics queue.held, held_keys and overdue_holds.
 func holdGauges(t *testing.T, reader sdkmetric.Reader) [3]float64 {
 	t.Helper()
+	sums := sumsOfGauges(t, reader)
+	return [3]float64{sums["escapement.queue.held"], sums["escapement.queue.held_keys"], sums["escapement.queue.overdue_holds"]}
+}
+
+func oldestReadyAge(t *testing.T, reader sdkmetric.Reader) time.Duration {
+	t.Helper()
+	return time.Duration(sumsOfGauges(t, reader)["escapement.queue.oldest_age"]) * time.Second
+}
+
+func sumsOfGauges(t *testing.T, reader sdkmetric.Reader) map[string]float64 {
+	t.Helper()
 	var collected metricdata.ResourceMetrics
 	apitest.NoError(t, reader.Collect(t.Context(), &collected))
 	sums := make(map[string]float64)
@@ -51,7 +62,7 @@ func holdGauges(t *testing.T, reader sdkmetric.Reader) [3]float64 {
 			}
 		}
 	}
-	return [3]float64{sums["escapement.queue.held"], sums["escapement.queue.held_keys"], sums["escapement.queue.overdue_holds"]}
+	return sums
 }
 
 func TestLongHold_IsShownWithoutAlert(t *testing.T) {
@@ -77,6 +88,7 @@ func TestLongHold_IsShownWithoutAlert(t *testing.T) {
 				for range 12 { // the backlog takes five minutes to drain
 					apitest.WantEqual(t, "alerts", append(alertsOf(t, s), alertsOf(t, s, "acme")...), []console.Need{})
 					apitest.WantLines(t, "health", s.Health(t.Context()).Reasons)
+					apitest.WantEqual(t, "oldest age", oldestReadyAge(t, metrics), 0)
 					time.Sleep(time.Minute)
 				}
 				hook.expect(t)
@@ -100,6 +112,9 @@ func TestLongHold_AlertsInAnOutage(t *testing.T) {
 				hook.expect(t, "[FIRING] Circuit breaker tripped in shops")
 				apitest.WantEqual(t, "problem of the tenant", alertsOf(t, s, "acme")[0].Values.Problem, problem)
 				apitest.WantEqual(t, "overdue holds", holdGauges(t, metrics)[2], 1)
+				if age := oldestReadyAge(t, metrics); age == 0 {
+					t.Error("the oldest age omits the runs of an overdue hold")
+				}
 			})
 		})
 	}
@@ -107,10 +122,11 @@ func TestLongHold_AlertsInAnOutage(t *testing.T) {
 
 func TestHold_HidesNoOtherBacklog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		queue := holdingQueues["key_breakers_tripped"]
+		queue, metrics := holdingQueues["key_breakers_tripped"], sdkmetric.NewManualReader()
 		s := apitest.Start(t, refusedUntil(time.Now().Add(time.Hour), time.Hour), scheduler.WithQueue("shops", queue),
-			scheduler.WithTenant("zeta", scheduler.Tenant{Limit: 1}))
+			scheduler.WithTenant("zeta", scheduler.Tenant{Limit: 1}), scheduler.WithMeterProvider(sdkmetric.NewMeterProvider(sdkmetric.WithReader(metrics))))
 		apitest.NoError(t, apitest.ErrOf(syncShop.EnqueueMany(t.Context(), s, make([]int, 10))))
+		time.Sleep(time.Minute)
 		apitest.NoError(t, s.PauseTenant(t.Context(), "zeta"))
 		apitest.Enqueue(t, s, syncShop, 0, scheduler.ForTenant("zeta"))
 		time.Sleep(2 * time.Minute)
@@ -118,6 +134,7 @@ func TestHold_HidesNoOtherBacklog(t *testing.T) {
 		alerts := alertsOf(t, s)
 		apitest.WantEqual(t, "alerts", len(alerts), 1)
 		apitest.WantEqual(t, "gate", alerts[0].Values.Gate, "tenant_paused")
+		apitest.WantEqual(t, "oldest age", oldestReadyAge(t, metrics).Round(time.Minute), 2*time.Minute)
 	})
 }
 

@@ -225,8 +225,9 @@ func (r *queueReader) row(stats scheduler.QueueStats, backlog dispatch.QueueBack
 	}
 	row.held, row.otherWait = backlog.Held, backlog.OtherWait
 	if stats.Closed || stats.TrippedKeys > 0 {
-		stored := internals.Node(r.h.sched).Replica.Queue(stats.Name)
-		stopped, keys := failing.Breakers(stored)
+		state := internals.Node(r.h.sched).Replica
+		stored := state.Queue(stats.Name)
+		stopped, keys := failing.Breakers(state, stored)
 		row.HeldUntil, row.failing, row.failingKeys = holdEnd(r.h.sched, stored.Shut), stopped, keys > 0
 	}
 	if len(r.q.scope.Tenants) > 0 {

@@ -16,7 +16,7 @@ var _ = storebridge.Register(&storebridge.StoreOperations[State, Image, Run, Spe
 	Objectives: func(s *State) storebridge.Objectives { return objectiveReader{s} },
 
 	MayLiftAttempts: (*Run).mayLiftAttempts,
-	HasStuckRuns:    hasStuckRuns,
+	EndlessRetries:  func(s *State) storebridge.EndlessRetries { return retryReader{s} },
 
 	Unreceived: func(r *Run) (failure string, since int64, final bool) {
 		if oldest, final := oldestUnreceived(r); oldest != nil {

@@ -161,10 +161,15 @@ func (f *Failing) add(run *Failing) {
 	f.Failures, f.steps = max(f.Failures, run.Failures), max(f.steps, run.steps)
 }
 
-func hasStuckRuns(s *State, task string) bool {
-	f := s.runTable.failing[task]
+// A retryReader implements [storebridge.EndlessRetries].
+type retryReader struct{ state *State }
+
+func (x retryReader) HasStuckRuns(task string) bool {
+	f := x.state.runTable.failing[task]
 	return f != nil && f.stuckRuns > 0
 }
+
+func (x retryReader) OverdueKeys(queue string) int { return x.state.queueTable.peek(queue).overdueKeys }
 
 // FailingTasks yields, in no order, a summary for each task that has retrying runs. It
 // omits the runs of schedules; see [State.ActiveSchedules]. It does not scan the runs.

@@ -2,6 +2,7 @@ package store
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/format"
@@ -64,7 +65,7 @@ func (t *queueTable) followReport(r *Run, rep *Report) holdEffect {
 	effect := noHold
 	switch {
 	case rep.Outcome != OutcomeRetryAfter || rep.Delay <= 0:
-	case ofQueue.Pause > 0 || ofKey.Pause > 0:
+	case ofQueue.isRenewable(t.meta.Elapsed) || ofKey.isRenewable(t.meta.Elapsed):
 		effect = duringHold
 	case r.holds() < maxHoldsPerRun:
 		effect = startsHold
@@ -86,7 +87,7 @@ func (t *queueTable) nextHold(s Shut, r *Run, rep *Report, refused bool) Shut {
 	case refused:
 		return s.afterRefusal(cmp.Or(rep.ServerDelay, rep.Delay), t.meta.Elapsed, t.meta.Fence) // not the run's backoff
 	case s.Pause == 0 || r.Fence <= s.Fence: // it started before the last refusal
-	case rep.Outcome == OutcomeSucceeded:
+	case rep.Outcome == OutcomeSucceeded, passedRefusal(r, rep):
 		return Shut{}
 	case rep.Outcome.handlerReturned(), rep.Outcome.ReturnsStart() && rep.Outcome != OutcomeCrashed: // no worker reports a crash
 		s.Until = min(s.Until, t.meta.Elapsed) // inconclusive, so the next probe may start
@@ -94,9 +95,23 @@ func (t *queueTable) nextHold(s Shut, r *Run, rep *Report, refused bool) Shut {
 	return s
 }
 
+// passedRefusal reports whether r is a workflow that asked for a delay, and has now gone on to
+// wait. Its success may be days away. Another workflow's wait proves nothing, since it may leave
+// the call to a step. Nor does an abandoned replay, which reports a wait for its own run.
+func passedRefusal(r *Run, rep *Report) bool {
+	return rep.Outcome == OutcomeWaits && r.Asked && r.Attempt > 1 && !slices.Contains(rep.Awaits, rep.Run)
+}
+
+// isRenewable reports whether a refusal now would belong to the hold s. A hold outlives its
+// cause if no probe succeeds, as in an empty queue. A much later refusal starts a new one, which
+// would otherwise be overdue at once.
+func (s Shut) isRenewable(now int64) bool {
+	return s.Pause > 0 && (s.Overdue || now <= max(s.Asked, s.Announced)+holdPatience)
+}
+
 // afterRefusal starts or extends a hold. fence is that of the latest lease.
 func (s Shut) afterRefusal(delay, now int64, fence uint64) Shut {
-	if s.Pause == 0 {
+	if !s.isRenewable(now) {
 		s = Shut{Since: now, Spent: now}
 	}
 	s.Asked = max(s.Asked, now+min(delay, longestHold))

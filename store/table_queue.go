@@ -567,14 +567,13 @@ type QueueStats struct {
 
 	Active      int // see [AdmissionCounts]
 	TrippedKeys int // keys whose circuit breaker has tripped
-	OverdueKeys int // those with [Shut].Overdue
 }
 
 // Queue returns a queue's configuration and counts. Unknown queues have no limits.
 func (t *queueTable) Queue(name string) QueueStats { return t.peek(name).stats() }
 
 func (q *queueState) stats() QueueStats {
-	return QueueStats{q.Queue, q.waiting, q.leased, q.yielded, q.dequeued, q.admission.Active, len(q.trippedKeys), q.overdueKeys}
+	return QueueStats{q.Queue, q.waiting, q.leased, q.yielded, q.dequeued, q.admission.Active, len(q.trippedKeys)}
 }
 
 // KeyAtWork returns the number of runs that count against a concurrency key's limit.

@@ -31,6 +31,7 @@ type diagnosticsCollector struct {
 // A dispatchInspector is the read-only side of a [dispatch.Dispatcher].
 type dispatchInspector interface {
 	PostponedTicks() map[string]int
+	Backlog(dispatch.BacklogQuery) *dispatch.Backlog
 	BlockedTicks() []dispatch.QuotaBlockedSchedule
 	FailingWorkers() []dispatch.FailingWorker
 	QuarantinedTasks(*store.State) []dispatch.QuarantinedTask

@@ -25,7 +25,7 @@ func (d *diagnosticsCollector) describeQueues() []health.Problem {
 		if replica.QueueExists(&q) {
 			queues++
 		}
-		stopped, keys := failing.Breakers(&q)
+		stopped, keys := failing.Breakers(d.replica, &q)
 		if keys > 0 {
 			tripped = append(tripped, health.KeyBreakersTripped.New(q.Name, q.Name, keys).With(message.BreakerRemedy))
 			starved = append(starved, d.describeStarvedQueue(q)...)

@@ -102,14 +102,39 @@ func (d *diagnosticsCollector) queueGauges() []telemetry.QueueGauge {
 			Queue: q.Name, Scheduled: max(q.Waiting-r.Runs, 0), Ready: r.Runs, Running: q.Leased, OldestAge: r.First.Wait, BehindKeyAge: behindKeys[q.Name],
 			UpcomingRuns: soon.Runs, UpcomingPeak: soon.Peak, UpcomingWork: soon.Total,
 		})
-		addHolds(&gauges[len(gauges)-1], &q)
+		d.addHolds(&gauges[len(gauges)-1], &q)
 	}
+	d.omitHeldWaits(gauges)
 	return gauges
 }
 
+// omitHeldWaits removes from OldestAge the waits that a hold explains, as the backlog alert does.
+// An alerting rule could not tell the runs of a held key from the rest of their queue.
+func (d *diagnosticsCollector) omitHeldWaits(gauges []telemetry.QueueGauge) {
+	var names []string
+	for i := range gauges {
+		if g := &gauges[i]; g.MayHold && g.OldestAge > 0 {
+			names = append(names, g.Queue)
+		}
+	}
+	if len(names) == 0 {
+		return
+	}
+
+	backlog := d.dispatch.Backlog(dispatch.BacklogQuery{Queues: names})
+	if backlog == nil { // no longer the leader
+		return
+	}
+	for i := range gauges {
+		if q := backlog.Queues[gauges[i].Queue]; q.Held {
+			gauges[i].OldestAge = q.OtherWait
+		}
+	}
+}
+
 // addHolds sets the gauges of q's breakers with OnRetryAfter.
-func addHolds(g *telemetry.QueueGauge, q *store.QueueStats) {
-	overdue, overdueKeys := failing.Breakers(q)
+func (d *diagnosticsCollector) addHolds(g *telemetry.QueueGauge, q *store.QueueStats) {
+	overdue, overdueKeys := failing.Breakers(d.replica, q)
 	if q.KeyBreaker.OnRetryAfter {
 		g.MayHold, g.HeldKeys, g.OverdueHolds = true, q.TrippedKeys, overdueKeys
 	}

@@ -18,8 +18,8 @@ type StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQu
 	// MayLiftAttempts reports whether the process that executes a workflow can lift its attempt limit.
 	MayLiftAttempts func(run *Run) bool
 
-	// HasStuckRuns reports whether a run of task keeps failing under a lifted attempt limit.
-	HasStuckRuns func(st *State, task string) bool
+	// EndlessRetries describes the retries that no attempt limit will end.
+	EndlessRetries func(st *State) EndlessRetries
 
 	// Unreceived describes the oldest failed step or branch that the workflow run has not waited
 	// for, and returns the elapsed time of that failure. final means that its handler has succeeded.
@@ -80,6 +80,16 @@ type StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQu
 
 	// SetScheduleScan makes a state that loads img use scan instead of its Schedules, unless scan is nil.
 	SetScheduleScan func(img *Image, scan ScheduleScan)
+}
+
+// EndlessRetries reads the retries that no attempt limit will end. It is valid only under the
+// state's lock.
+type EndlessRetries interface {
+	// HasStuckRuns reports whether a run of task keeps failing under a lifted attempt limit.
+	HasStuckRuns(task string) bool
+
+	// OverdueKeys counts the keys of a queue whose holds last longer than announced.
+	OverdueKeys(queue string) int
 }
 
 // PendingVariety reads the variety of the pending runs. It is valid only under the state's lock.

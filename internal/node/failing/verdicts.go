@@ -127,7 +127,7 @@ func keepsFailing(f *store.Failing, wall, elapsed int64) bool {
 // hasStuckRuns reports whether a run of task keeps failing under a lifted attempt limit. One is
 // enough even if others succeed, because it never fails, so nothing else would report it.
 func hasStuckRuns(r *replica.Replica, task string) (found bool) {
-	r.View(func(st *store.State) { found = storeops.Table.HasStuckRuns(st, task) })
+	r.View(func(st *store.State) { found = storeops.Table.EndlessRetries(st).HasStuckRuns(task) })
 	return found
 }
 

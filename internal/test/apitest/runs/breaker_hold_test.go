@@ -334,6 +334,70 @@ func TestLongHold_IsReportedOnlyIfOverdue(t *testing.T) {
 	}
 }
 
+// Yesterday's hold never ended, because its only probe failed for another reason.
+func TestLongHold_StartsAgainAfterIdleTime(t *testing.T) {
+	for gate, q := range holdingQueues {
+		t.Run(gate, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				const later, delay = 3 * time.Hour, 5 * time.Minute
+				api := newPartnerAPI(func(input string, now time.Duration) error {
+					switch {
+					case now%later < delay:
+						return scheduler.RetryAfter(errRefused, delay-now%later)
+					case input == "invalid":
+						return scheduler.Permanent(errRefused)
+					}
+					return nil
+				})
+				s := api.start(t, q)
+				enqueueCalls(t, s, "invalid", 1, 0, scheduler.Key("shop"))
+				time.Sleep(later)
+
+				enqueueCalls(t, s, "order", 2, 0, scheduler.Key("shop"))
+				time.Sleep(delay - time.Minute)
+				apitest.WantLines(t, "health", problemKinds(t, s))
+				time.Sleep(2 * time.Minute)
+				apitest.WantEqual(t, "calls", []int{api.wasted(), len(api.successes("order"))}, []int{3, 2})
+			})
+		})
+	}
+}
+
+func TestHold_EndsWhenRefusedWorkflowGoesOn(t *testing.T) {
+	for name, c := range map[string]struct {
+		refusedFor time.Duration
+		held       bool
+	}{
+		"accepted":      {30 * time.Second, false},
+		"still refused": {time.Hour, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				began := time.Now()
+				s := apitest.Start(t, scheduler.WithQueue("partner", scheduler.Queue{Limit: 4, Breaker: onRetryAfter}),
+					scheduler.WithFunc(callPartner, func(ctx context.Context, input string) error {
+						if input == "calls" && time.Since(began) < c.refusedFor {
+							return scheduler.RetryAfter(errRefused, time.Minute)
+						}
+						return scheduler.Sleep(ctx, "cool off", 24*time.Hour)
+					}))
+				run := apitest.Enqueue(t, s, callPartner, "calls")
+				time.Sleep(time.Second)
+				apitest.Enqueue(t, s, callPartner, "only waits")
+				time.Sleep(5 * time.Minute)
+
+				stats, err := s.Stats(t.Context())
+				apitest.NoError(t, err)
+				held := slices.ContainsFunc(stats.Queues, func(q scheduler.QueueStats) bool { return q.Closed })
+				apitest.WantEqual(t, "held", held, c.held)
+				if c.held {
+					apitest.WantEqual(t, "failures", apitest.Get(t, s, run.ID()).Failures, 1)
+				}
+			})
+		})
+	}
+}
+
 func TestLongHold_PrefersRepeatableProbe(t *testing.T) {
 	for gate, q := range holdingQueues {
 		t.Run(gate+"/outage", func(t *testing.T) {
