@@ -26,13 +26,16 @@ var (
 	}
 )
 
-// refusedUntil handles syncShop in five seconds. Before end, it asks for the time left, up to longest.
+// refusedUntil handles syncShop in five seconds, or at once if its input is not zero. Before end,
+// it asks for the time left, up to longest.
 func refusedUntil(end time.Time, longest time.Duration) scheduler.Option {
-	return scheduler.WithFunc(syncShop, func(context.Context, int) error {
+	return scheduler.WithFunc(syncShop, func(_ context.Context, input int) error {
 		if left := time.Until(end); left > 0 {
 			return scheduler.RetryAfter(errors.New("status 429"), min(left, longest))
 		}
-		time.Sleep(5 * time.Second)
+		if input == 0 {
+			time.Sleep(5 * time.Second)
+		}
 		return nil
 	})
 }
@@ -70,10 +73,11 @@ func TestLongHold_IsShownWithoutAlert(t *testing.T) {
 		t.Run(problem, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var hook webhookReceiver
-				end, metrics := time.Now().Add(20*time.Minute), sdkmetric.NewManualReader()
+				// The scheduled run must not be executing at a tick, which would be skipped.
+				end, metrics := time.Now().Add(20*time.Minute+2*time.Second), sdkmetric.NewManualReader()
 				s := apitest.Start(t, refusedUntil(end, time.Hour), scheduler.WithQueue("shops", queue), hook.option(console.Webhook{Slack: true}),
 					scheduler.WithMeterProvider(sdkmetric.NewMeterProvider(sdkmetric.WithReader(metrics))),
-					scheduler.WithSchedule("sync", scheduler.Every(time.Minute), syncShop.With(0)))
+					scheduler.WithSchedule("sync", scheduler.Every(time.Minute), syncShop.With(1)))
 				apitest.NoError(t, apitest.ErrOf(syncShop.EnqueueMany(t.Context(), s, make([]int, 60))))
 				time.Sleep(15 * time.Minute)
 
