@@ -10,6 +10,16 @@ groups:
       - record: escapement:objective:declared
         expr: group by (task) (last_over_time(escapement_objective_missed[15m]))
 
+      # The tasks that were refused (RetryAfter) around a hold. The ranges cover
+      # an hour's hold and its backlog. The first refusal creates the series.
+      - record: escapement:hold:refused
+        expr: |
+          group by (task) (
+            increase(escapement_attempts_finished_total{outcome="retry_after"}[2h]) > 0
+            or (escapement_attempts_finished_total{outcome="retry_after"} unless escapement_attempts_finished_total offset 2h) > 0
+          )
+          and on () (max_over_time(escapement_queue_held[1h]) > 0 or max_over_time(escapement_queue_held_keys[1h]) > 0)
+
       - alert: ObjectiveMissed
         # The range keeps the alert firing during a change of leader.
         expr: max by (task) (last_over_time(escapement_objective_missed[2m])) == 1
@@ -112,6 +122,11 @@ groups:
           / sum by (task) (rate(escapement_attempts_finished_total[10m])) > 0.5
           and sum by (task) (increase(escapement_attempts_failed_total[10m])) >= 3
           unless escapement:objective:declared
+          unless (
+            sum by (task) (rate(escapement_attempts_finished_total{outcome="retry_after"}[10m]))
+            / sum by (task) (rate(escapement_attempts_failed_total[10m])) > 0.5
+            and escapement:hold:refused
+          )
         for: 2m
         labels: {severity: warning}
         annotations: {summary: "Most attempts of {{ $labels.task }} are failing"}
@@ -156,7 +171,7 @@ groups:
 
       - alert: QueueBacklog
         # Adjust this to your latency target.
-        expr: max by (queue) (escapement_queue_oldest_age_seconds) > 300 unless max by (queue) (max_over_time(escapement_queue_held[10m])) > 0
+        expr: max by (queue) (escapement_queue_oldest_age_seconds) > 300
         labels: *infoWithObjectives
         annotations: {summary: "A run of queue {{ $labels.queue }} has been ready for more than five minutes"}
 
@@ -169,7 +184,8 @@ groups:
       - alert: HighStartLatency
         expr: |
           histogram_quantile(0.99, sum by (le) (
-            rate(escapement_run_start_lateness_seconds_bucket[5m]) unless on (task) escapement:objective:declared
+            rate(escapement_run_start_lateness_seconds_bucket[5m])
+            unless on (task) (escapement:objective:declared or escapement:hold:refused)
           )) > 1
         for: 10m
         labels: {severity: warning}

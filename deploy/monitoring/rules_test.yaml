@@ -225,11 +225,9 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'escapement_queue_oldest_age_seconds{queue="partner"}', values: 0+60x30}
       - {series: 'escapement_queue_held{queue="partner"}', values: 1x30}
       - {series: 'escapement_queue_overdue_holds{queue="partner"}', values: 0x20 1x10}
     alert_rule_test:
-      - {alertname: QueueBacklog, eval_time: 15m}
       - {alertname: HoldOverdue, eval_time: 15m}
       - alertname: HoldOverdue
         eval_time: 30m
@@ -357,3 +355,58 @@ tests:
           - exp_labels: {severity: info, task: mail, reason: overloaded}
             exp_annotations: {summary: "Calls to enqueue mail were rejected: overloaded"}
       - {alertname: EnqueuesRejected, eval_time: 50m}
+
+  - name: a hold raises no warning
+    interval: 1m
+    input_series:
+      - {series: 'escapement_queue_held_keys{queue="crm"}', values: 1x30}
+      - {series: 'escapement_attempts_failed_total{task="push"}', values: 0+5x30}
+      - {series: 'escapement_attempts_finished_total{task="push",outcome="retry_after"}', values: 0+5x30}
+      - {series: 'escapement_run_start_lateness_seconds_bucket{task="push",le="1"}', values: 0x30}
+      - {series: 'escapement_run_start_lateness_seconds_bucket{task="push",le="5"}', values: 0+60x30}
+      - {series: 'escapement_run_start_lateness_seconds_bucket{task="push",le="+Inf"}', values: 0+60x30}
+    alert_rule_test:
+      - {alertname: AttemptsFailing, eval_time: 30m}
+      - {alertname: HighStartLatency, eval_time: 30m}
+
+  - name: refusals without a hold are reported
+    interval: 1m
+    input_series:
+      - {series: 'escapement_queue_held_keys{queue="crm"}', values: 0x30}
+      - {series: 'escapement_attempts_failed_total{task="push"}', values: 0+5x30}
+      - {series: 'escapement_attempts_finished_total{task="push",outcome="retry_after"}', values: 0+5x30}
+      - {series: 'escapement_run_start_lateness_seconds_bucket{task="push",le="1"}', values: 0x30}
+      - {series: 'escapement_run_start_lateness_seconds_bucket{task="push",le="5"}', values: 0+60x30}
+      - {series: 'escapement_run_start_lateness_seconds_bucket{task="push",le="+Inf"}', values: 0+60x30}
+    alert_rule_test:
+      - alertname: AttemptsFailing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, task: push}
+            exp_annotations: {summary: "Most attempts of push are failing"}
+      - alertname: HighStartLatency
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "p99 start lateness is above one second"}
+
+  - name: a hold hides no other failures
+    interval: 1m
+    input_series:
+      - {series: 'escapement_queue_held_keys{queue="crm"}', values: 1x30}
+      - {series: 'escapement_attempts_failed_total{task="push"}', values: 0+5x30}
+      - {series: 'escapement_attempts_finished_total{task="push",outcome="failed"}', values: 0+5x30}
+      - {series: 'escapement_run_start_lateness_seconds_bucket{task="push",le="1"}', values: 0x30}
+      - {series: 'escapement_run_start_lateness_seconds_bucket{task="push",le="5"}', values: 0+60x30}
+      - {series: 'escapement_run_start_lateness_seconds_bucket{task="push",le="+Inf"}', values: 0+60x30}
+    alert_rule_test:
+      - alertname: AttemptsFailing
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, task: push}
+            exp_annotations: {summary: "Most attempts of push are failing"}
+      - alertname: HighStartLatency
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations: {summary: "p99 start lateness is above one second"}
