@@ -16,6 +16,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
@@ -58,7 +59,7 @@ func TestLongObjective_TurnsGuessesIntoNotices(t *testing.T) {
 		for i := range 15 { // more than Health lists
 			apitest.Enqueue(t, s, charge, script{Failures: 99})
 			apitest.NoError(t, s.Schedule(t.Context(), fmt.Sprint("failing-", i), scheduler.Cron("5 * * * *"), charge.With(script{Fails: true})))
-			apitest.NoError(t, s.Schedule(t.Context(), fmt.Sprint("slow-", i), scheduler.Cron("*/2 * * * *"), charge.With(script{Snoozes: true}), scheduler.Overlap(scheduler.OverlapSkip)))
+			apitest.NoError(t, s.Schedule(t.Context(), fmt.Sprint("slow-", i), scheduler.Cron("*/2 * * * *"), charge.With(script{Takes: 30 * minute}), scheduler.Overlap(scheduler.OverlapSkip)))
 		}
 		time.Sleep(20 * minute)
 
@@ -146,10 +147,15 @@ var (
 	export = scheduler.NewJob[script]("export", scheduler.InQueue("batch"), scheduler.Expect(scheduler.Objective{Within: 2 * hour, Every: 26 * hour}))
 )
 
-func openShop(t *testing.T, step time.Duration) *shop {
+// openShop has a real webhook only in thorough tests, because a week of its checks takes minutes of CPU.
+func openShop(t *testing.T) *shop {
 	t.Helper()
-	s := &shop{T: t, rng: rand.New(rand.NewPCG(1, 1)), step: step}
-	s.sched = apitest.Start(t, s.pager.option(), scheduler.WithQueue("batch", scheduler.Queue{Limit: 1}),
+	s := &shop{T: t, rng: rand.New(rand.NewPCG(1, 1)), step: 10 * minute}
+	notifier := scheduler.WithBackground(s.pageFromHealth)
+	if thorough.All() {
+		notifier = s.pager.option()
+	}
+	s.sched = apitest.Start(t, notifier, scheduler.WithQueue("batch", scheduler.Queue{Limit: 1}),
 		scheduler.WithFunc(hook, follow), scheduler.WithFunc(export, follow),
 		scheduler.WithFunc(mail, func(ctx context.Context, badAddress bool) error {
 			if err := s.mailErr.Load(); err != nil {
@@ -158,6 +164,35 @@ func openShop(t *testing.T, step time.Duration) *shop {
 			return follow(ctx, script{Fails: badAddress})
 		}))
 	return s
+}
+
+// pageFromHealth notifies the pager whenever a warning begins or ends.
+func (s *shop) pageFromHealth(ctx context.Context, sched *scheduler.Scheduler) error {
+	var open map[string]console.Need
+	for clock.Sleep(ctx, minute) {
+		current := make(map[string]console.Need)
+		for _, p := range sched.Health(ctx).Problems {
+			title := p.Subject + " " + strings.Replace(p.Kind, "objective_missed", "misses its objective", 1)
+			if p.Severity != "info" {
+				current[title] = console.Need{Title: title, Text: p.Reason}
+			}
+		}
+		s.pager.addMissing("firing", current, open)
+		s.pager.addMissing("resolved", open, current)
+		open = current
+	}
+	return nil
+}
+
+// addMissing records a notification for each of the alerts that others lacks.
+func (p *pager) addMissing(status string, alerts, others map[string]console.Need) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for key, alert := range alerts {
+		if _, ok := others[key]; !ok {
+			p.received = append(p.received, console.Notification{Status: status, Alert: alert})
+		}
+	}
 }
 
 func (s *shop) run(d time.Duration) {
@@ -211,11 +246,7 @@ func (s *shop) failMail(err error) func(bool) {
 
 func TestLongWeek_PagesOnlyForIncidents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		step := 10 * minute
-		if thorough.All() {
-			step = minute
-		}
-		s := openShop(t, step)
+		s := openShop(t)
 		s.run(day)
 		s.suffer(hour, 3*hour, "no such column", s.failMail(errors.New("no such column")))
 		s.run(day)
