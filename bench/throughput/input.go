@@ -30,9 +30,10 @@ var invoice = invoicePayload{
 	Note: "Deliver to the back door, please; ring twice. " + strings.Repeat("x", 69),
 }
 
-var inputs = map[string]workload{
-	"text":   newWorkload("text", strings.Repeat("x", inputBytes-2)),
-	"struct": newWorkload("struct", invoice),
+// inputs creates each workload on first use, after the flags are parsed.
+var inputs = map[string]func() workload{
+	"text":   sync.OnceValue(func() workload { return newWorkload("text", strings.Repeat("x", inputBytes-2)) }),
+	"struct": sync.OnceValue(func() workload { return newWorkload("struct", invoice) }),
 }
 
 type workload interface {

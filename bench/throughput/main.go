@@ -100,7 +100,7 @@ func loggedBytes(ctx context.Context, p *program.BenchmarkConfig) (float64, erro
 		}
 		_, err := program.Finished(ctx, s)
 		return err
-	}, append(inputs[*kind].handlers(new(cpuSampler)), scheduler.WithMeterProvider(m))...)
+	}, append(inputs[*kind]().handlers(new(cpuSampler)), scheduler.WithMeterProvider(m))...)
 	for _, bytes := range m.Take(meter.EntryBytes) { // the last samples arrive at shutdown
 		sum += bytes
 	}
@@ -212,7 +212,7 @@ func (k *enqueueScenario) profile(last bool) (stop func() error, err error) {
 }
 
 func (k *enqueueScenario) options(done *cpuSampler) []scheduler.Option {
-	opts := append(k.limit.options(), inputs[*kind].handlers(done)...)
+	opts := append(k.limit.options(), inputs[*kind]().handlers(done)...)
 	if *slots > 0 {
 		opts = append(opts, scheduler.WithConcurrency(*slots))
 	}
@@ -300,7 +300,7 @@ func (c *enqueueRecorder) callers(n int, call func(add func([]scheduler.RunID, t
 }
 
 func many(ctx context.Context, s *scheduler.Scheduler, a *benchmarkStopCondition) (*enqueueRecorder, error) {
-	c, in := new(enqueueRecorder), inputs[*kind]
+	c, in := new(enqueueRecorder), inputs[*kind]()
 	return c, c.callers(*callers, func(add func([]scheduler.RunID, time.Duration)) error {
 		for {
 			batch := make([]scheduler.Call, a.take(perCall))
@@ -325,7 +325,7 @@ func many(ctx context.Context, s *scheduler.Scheduler, a *benchmarkStopCondition
 }
 
 func single(ctx context.Context, s *scheduler.Scheduler, a *benchmarkStopCondition) (*enqueueRecorder, error) {
-	c, in := new(enqueueRecorder), inputs[*kind]
+	c, in := new(enqueueRecorder), inputs[*kind]()
 	return c, c.callers(singles, func(add func([]scheduler.RunID, time.Duration)) error {
 		for a.take(1) == 1 {
 			began := time.Now()
