@@ -143,3 +143,19 @@ def test_queue_is_declared_without_schedules(node):
         worker.run()
     sent = json.loads(node.next("Declare").queues["mail"])
     assert sent == {"KeyRate": {"n": 2, "per": "1000000000ns"}}
+
+
+def test_hold_of_own_queue_is_reported(node, caplog):
+    worker = escapement.Worker(node.address, app="shop")
+    worker.task("push", queue="crm")(print)
+    worker.task("send", queue="mail")(print)
+    worker.queue("crm", key_breaker={"on_retry_after": True})
+    worker.queue("mail", breaker={"max_pause": 30})
+    worker.queue("http", breaker={"on_retry_after": True})  # for other workers' tasks
+
+    with concurrent.futures.ThreadPoolExecutor() as threads:
+        running = threads.submit(worker.run)
+        node.next("Work")
+        worker.stop()
+        running.result(HANG)
+    assert [r.args for r in caplog.records if "on_retry_after" in r.msg] == [("crm",)]

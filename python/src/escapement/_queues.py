@@ -52,3 +52,9 @@ def encode(options: Mapping[str, Any]) -> str:
     """Return QueueOptions as a value of DeclareRequest.queues, which has Go's field names."""
     fields = _options.fields("queue", QueueOptions, options)
     return json.dumps({k.title().replace("_", ""): v for k, v in fields.items()}, allow_nan=False)
+
+
+def holds_on_retry_after(encoded: str) -> bool:
+    """Report whether a result of encode has a breaker with on_retry_after."""
+    fields = json.loads(encoded)
+    return any((fields.get(name) or {}).get("on_retry_after") for name in ("Breaker", "KeyBreaker"))

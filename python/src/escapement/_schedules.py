@@ -143,6 +143,10 @@ class Schedules:
         self._check_new("queue", name, self._queues)
         self._queues[name] = _queues.encode(options)
 
+    def holding_queues(self) -> set[str]:
+        """Return the declared queues whose breaker has on_retry_after."""
+        return {name for name, q in self._queues.items() if _queues.holds_on_retry_after(q)}
+
     def _check_new(self, what: str, name: str, declared: Mapping[str, object]) -> None:
         if not self._app:
             raise ValueError(f'{what} {name!r} requires an owner, as in Worker(..., app="shop")')

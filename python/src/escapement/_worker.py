@@ -332,6 +332,7 @@ class Worker:
             reporter.deliver_saved(check)
             session.open(check)
             self._announce()
+            self._warn_of_holds()
             pool.start()
             session.start(supervisor)
             supervisor.spawn("logs", lambda: logs.run(lambda: session.id, session.check))
@@ -352,6 +353,15 @@ class Worker:
             logger.info("%s", text)
         elif logging.lastResort and logger.level <= logging.INFO:  # it would take only warnings
             logging.lastResort.handle(logging.makeLogRecord({"msg": text}))
+
+    def _warn_of_holds(self) -> None:
+        used = {json.loads(task).get("queue") or "default" for task in self._defaults.values()}
+        for queue in sorted(used & self._schedules.holding_queues()):
+            logger.warning(
+                "on_retry_after does not protect the Python tasks of queue %r, because a Python "
+                "handler cannot ask for a delay; set a rate, or a breaker with max_pause",
+                queue,
+            )
 
     def _open_request(self) -> pb.OpenRequest:
         queues = {json.loads(options).get("queue") for options in self._defaults.values()}
