@@ -17,7 +17,7 @@ const payrollQueue = "payroll"
 
 var (
 	payrollTask  = scheduler.NewTask[[]int, []int]("payroll", untimed, scheduler.InQueue(payrollQueue), offSite, scheduler.Retry(scheduler.Backoff{Initial: 50 * time.Millisecond, Max: time.Second, Attempts: 25}))
-	transferTask = scheduler.NewTask[int, int]("transfer", untimed, scheduler.InQueue(payrollQueue), offSite)
+	transferTask = scheduler.NewTask[int, int]("transfer", untimed, scheduler.InQueue(payrollQueue), offSite, scheduler.Expect(scheduler.Objective{Within: patience}))
 )
 
 func runTransfer(_ context.Context, employee int) (int, error) { return employee, nil }

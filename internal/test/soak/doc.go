@@ -7,14 +7,16 @@
 // link briefly while it executes at-most-once runs. No node's clock is synchronized, and
 // 100,000 customers have a daily schedule each. The redeployed worker alternates between two
 // releases of a billing application, which differ in a task's name and default timeout.
-// One node also repeats three scenarios: a backlog with an urgent run, a payroll workflow with
-// branches, and a repair of stored runs with ChangeRuns.
+// One node also repeats four scenarios: a backlog with an urgent run, a payroll workflow with
+// branches, a repair of stored runs with ChangeRuns, and a bad deploy with its rollback.
+// About half of the processes name the edition, and three tasks have objectives.
 //
 // The test fails if a process exits or logs an unexpected error, if a run does not finish,
 // if a brief outage fails an at-most-once run, if a customer's schedule is lost or overdue,
 // if a day is not billed exactly once with the options of the deployed release,
 // if urgent runs do not overtake most backlogs, if a payroll does not pay everyone once,
-// if ChangeRuns misses a run or changes another,
+// if ChangeRuns misses a run or changes another, if a bad deploy loses or repeats a charge,
+// if its missed objective is not reported or that of a healthy task is,
 // or if the heap, the goroutines or the open files of a process keep growing.
 //
 // Run it with "make soak". ESCAPEMENT_SOAK is its duration and ESCAPEMENT_SEED selects

@@ -31,6 +31,8 @@ type load struct {
 	runs    *tracker
 	started time.Time
 
+	badDeploys int // rounds of that scenario, whose goroutine owns it
+
 	stopActions context.CancelFunc
 	actions     sync.WaitGroup
 	checker     sync.WaitGroup

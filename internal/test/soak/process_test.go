@@ -275,6 +275,9 @@ func (p *process) sample(ctx context.Context) (sample, error) {
 	if p.node != nil {
 		h := p.node.Health(ctx)
 		s.Leader = h.Leader == p.ID
+		if missesObjective(h, transferTask.Name()) {
+			p.fail("a healthy task missed its objective: %q", h.Reasons)
+		}
 		for _, reason := range h.Reasons {
 			p.count("health reason: " + withoutNumbers(reason))
 		}

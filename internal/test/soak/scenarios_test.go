@@ -28,6 +28,7 @@ func (l *load) startScenarios(ctx, running context.Context) {
 		{"backlog", 20 * time.Second, l.playBacklog},
 		{"branches", 2 * time.Second, l.playPayroll},
 		{"change runs", 10 * time.Second, l.playRunChange},
+		{"bad deploy", 30 * time.Second, l.playBadDeploy},
 	} {
 		l.actions.Go(func() {
 			for again := true; again; again = harness.Sleep(running, s.pause) == nil {

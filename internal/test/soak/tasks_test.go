@@ -28,7 +28,7 @@ func drawPlan(rnd *rand.Rand) plan {
 var (
 	quickRetry = scheduler.Retry(scheduler.Backoff{Initial: 50 * time.Millisecond, Max: time.Second, Attempts: 4})
 
-	job      = scheduler.NewTask[plan, int]("job", untimed, quickRetry)
+	job      = scheduler.NewTask[plan, int]("job", untimed, quickRetry, scheduler.Expect(scheduler.Objective{Within: 10 * time.Second, Tolerate: 0.2, Every: time.Minute}))
 	batched  = scheduler.NewTask[plan, int]("batched", untimed, quickRetry)
 	workflow = scheduler.NewTask[plan, int]("workflow", untimed, quickRetry)
 	nudge    = scheduler.NewSignal[int]("nudge")
