@@ -75,3 +75,33 @@ def test_command_gets_the_local_time_of_its_tick(d: Deployment) -> None:
     d.observe("runs", "wait", pending)
     d.observe("runs", "wait", d.query("schedules", "run", "bill")["id"])
     assert [tick[-6:] for tick in d.read("ticks").split()] == ["+09:00", "+09:00"]
+
+
+@taught(since="d1b01c80")
+def test_stored_runs_are_changed(d: Deployment) -> None:
+    d.write("commands.conf", commands("greet", "echo hello"))
+    d.serve("--commands", "commands.conf")
+    d.query("queues", "pause", "default")
+    runs = [d.query("runs", "enqueue", "greet", "--timeout", "1m")["id"] for _ in range(2)]
+    d.query("runs", "change", runs[0], "--timeout", "2m")
+
+    d.upgrade_node()
+    change = ("runs", "change", "--task", "greet", "--attempts", "3")
+    d.observe(*change, "--dry-run")
+    d.observe(*change, "--yes")
+    d.query("queues", "resume", "default")
+    for run in runs:
+        d.observe("runs", "wait", run)
+
+
+@taught(since="d1b01c80")
+def test_queues_are_listed_in_pages(d: Deployment) -> None:
+    d.write("commands.conf", commands("greet", "echo hello"))
+    d.serve("--commands", "commands.conf", "--without-overtaking")
+    for queue in ("mail/acme", "mail/globex", "reports"):
+        d.query("queues", "pause", queue)
+
+    d.upgrade_node()
+    d.observe("queues", "list", "--prefix", "mail/", "--limit", "1")
+    d.observe("queues", "list", "--prefix", "mail/", "--after", "mail/acme")
+    d.observe("schedules", "follow", "greet", "--dry-run")
