@@ -21,9 +21,7 @@ build_commit() {
   [ -x "$dir/escapement" ] || "${GO:-go}" -C "$source" build -o "$dir/" ./cmd/escapement
   for name in "${!taught_by[@]}"; do
     if git merge-base --is-ancestor "${taught_by[$name]}" "$1" && [ ! -x "$dir/$name" ]; then
-      mkdir -p "$source/$applications/$name"
-      cp "$applications/$name/main.go" "$source/$applications/$name"
-      "${GO:-go}" -C "$source" build -o "$dir/" "./$applications/$name"
+      "${GO:-go}" -C "$source" build -o "$dir/$name" "$PWD/$applications/$name/main.go"
     fi
   done
 }
@@ -44,7 +42,10 @@ if [ -n "${CANDIDATE:-}" ]; then
   build_commit "$candidate"
 else
   candidate=working-tree
-  "${GO:-go}" build -o "$cache/$candidate/" ./cmd/escapement ./$applications/*/
+  "${GO:-go}" build -o "$cache/$candidate/" ./cmd/escapement
+  for name in "${!taught_by[@]}"; do
+    "${GO:-go}" build -o "$cache/$candidate/$name" "$applications/$name/main.go"
+  done
   ln -sfn "$PWD/python" "$cache/$candidate/python"
 fi
 

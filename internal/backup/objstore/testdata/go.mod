@@ -1,0 +1,4 @@
+// This file keeps the fixtures out of the module that users download.
+module github.com/escapement-go/scheduler/internal/backup/objstore/testdata
+
+go 1.26.0
