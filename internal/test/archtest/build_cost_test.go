@@ -13,7 +13,7 @@ import (
 // or are test support.
 var recompiled = map[string][]string{
 	"cluster":        {"cluster/boltlog", "internal/test/bolttest", "internal/test/harness"},
-	"internal/clock": {"internal/load", "internal/test/testmain"},
+	"internal/clock": {"internal/load", "internal/memlimit", "internal/test/testmain"},
 	"store":          {"internal/storebridge/storeops", "store/frames", "store/memstore", "store/storetest"},
 	"worker/remote":  {"internal/test/apitest/remotetest"},
 }
