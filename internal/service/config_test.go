@@ -33,14 +33,14 @@ func TestLoadConfig_RetentionKeepsOtherLimits(t *testing.T) {
 }
 
 func TestLoadConfig_VariablesAreDocumented(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/deployment.md")
+	guide, err := os.ReadFile("../../docs/reference/environment.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = load(func(name string) string {
 		name = (&Env{Getenv: func(string) string { return "" }}).variable(strings.TrimPrefix(name, Prefix))
 		if !strings.Contains(string(guide), "`"+name+"`") {
-			t.Errorf("deployment.md does not list %s", name)
+			t.Errorf("environment.md does not list %s", name)
 		}
 		return " \r\n"
 	})
