@@ -123,9 +123,6 @@ var _ = []scheduler.Option{
 	scheduler.WithTenant("free", scheduler.Tenant{MaxWaiting: 1000, MaxSchedules: 10}),
 }
 
-var _ = []scheduler.Option{
-}
-
 // placement.md
 
 var _ = func(ctx context.Context) []int {
