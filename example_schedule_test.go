@@ -393,6 +393,36 @@ func ExampleExecution_TickTime() {
 	// Output: Australia/Sydney
 }
 
+// A step has the period of the scheduled run that it belongs to.
+func ExampleExecution_Period() {
+	report := scheduler.NewJob[string]("report", scheduler.Timeout(time.Minute))
+	export := scheduler.NewJob[string]("export", scheduler.Timeout(time.Minute))
+	s := begin(
+		scheduler.WithSchedule("nightly", scheduler.Cron("0 3 * * *"), report.With("orders")),
+		scheduler.WithFunc(report, func(ctx context.Context, table string) error {
+			_, err := export.Step(ctx, "export", table).Wait(ctx)
+			return err
+		}),
+		scheduler.WithFunc(export, func(ctx context.Context, table string) error {
+			if start, end, ok := scheduler.Current(ctx).Period(); ok && start.Before(end) {
+				fmt.Println("exporting", table, "since", start.Format("15:04"))
+			}
+			return nil
+		}),
+	)
+	ctx := context.Background()
+	defer s.Shutdown(ctx)
+
+	id, err := s.RunNow(ctx, "nightly")
+	if err == nil {
+		_, err = s.Await(ctx, id)
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+	// Output: exporting orders since 03:00
+}
+
 func ExampleSchedulesOf() {
 	ctx := context.Background()
 	reminder := scheduler.NewJob[string]("reminder", scheduler.Timeout(time.Minute))

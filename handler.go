@@ -402,12 +402,28 @@ func (x *Execution) TickTime() (at time.Time, ok bool) {
 	return time.Unix(0, tick.At).In(loadZoneOrUTC(tick.Zone)), true
 }
 
+// Period returns the period that a scheduled run should process, in the trigger's zone: from
+// [Execution.Since] to [Execution.TickTime]. Unlike Since, it is the same in the run's steps at
+// any depth, and in a copy made by [Scheduler.RunAgain].
+//
+// ok is false if there is no tick time, or if the scheduled run's Since is zero. It is also false
+// for a step or copy that was created before all nodes ran release 0.11.0.
+func (x *Execution) Period() (start, end time.Time, ok bool) {
+	tick, _ := x.attempt.Run().Tick()
+	if tick.Since == 0 {
+		return time.Time{}, time.Time{}, false
+	}
+	zone := loadZoneOrUTC(tick.Zone)
+	return time.Unix(0, tick.Since).In(zone), time.Unix(0, tick.At).In(zone), true
+}
+
 // Since returns the start of the period that a scheduled run should process. The period
 // ends at [Execution.ScheduledAt]. Use it for incremental jobs such as exports.
 //
 // Since is the ScheduledAt of the schedule's last successful run, so missed, skipped,
 // merged and failed ticks leave no gaps. The value is fixed when the run is
-// created, and is zero for unscheduled runs. Special cases:
+// created. It is zero for unscheduled runs, including steps and copies, which have
+// [Execution.Period] instead. Special cases:
 //   - Until a run succeeds, Since is when the trigger would have fired before the
 //     schedule's first tick. If that is unknown, it is the schedule's creation time.
 //   - A backfilled run covers the period before its own tick.

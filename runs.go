@@ -299,7 +299,7 @@ func changeMany(
 // RunAgain enqueues a new run with the task, input and options of an existing run
 // in any state. opts override the copied options. The new run is due immediately
 // and has no unique key, debounce key or schedule. As for any unscheduled run,
-// [Execution.Since] is zero, but it keeps [Execution.TickTime].
+// [Execution.Since] is zero, but it keeps [Execution.TickTime] and [Execution.Period].
 // To resume a failed run instead, use [Scheduler.RetryNow].
 //
 // Errors: [ErrNotFound]; [ErrInvalid] for a step whose input depends on other
@@ -339,6 +339,9 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 				set.inputSchedule = cmp.Or(r.More.Schedule, r.More.InputSchedule)
 			}
 			if tick, ok := r.Tick(); ok && format.InheritedTicks.Open(st) {
+				if !format.InheritedPeriods.Open(st) {
+					tick.Since = 0
+				}
 				set.tick = &tick
 			}
 		})

@@ -66,7 +66,7 @@ func (h *scheduleCommandHandler) startCanary(old, n *Schedule, p *PutSchedule) R
 
 	next := *old
 	next.setDeclaration(n.App, n.Gen, n.Declared)
-	next.Declaration = p.declarationAfter(old, c.Version)
+	next.Declaration, next.SkipsDrain = p.declarationAfter(old, c.Version), p.skipsDrainAfter(old)
 	next.Last, next.Canary, next.ChangedAt = c.Version, &c, h.meta.Wall
 	c.Author, c.Note, c.At = p.Author, p.Note, h.meta.Wall
 	h.saveVersion(&ScheduleVersion{

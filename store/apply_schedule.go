@@ -100,6 +100,7 @@ func (h *scheduleCommandHandler) update(old, n *Schedule, p *PutSchedule) Result
 	}
 
 	n.ChangedAt, n.Declaration = h.meta.Wall, p.declarationAfter(cmp.Or(old, n), n.Version)
+	n.SkipsDrain = p.skipsDrainAfter(old)
 	h.saveVersion(&ScheduleVersion{
 		Number: n.Number, Version: n.Version, At: h.meta.Wall, Author: p.Author, Note: p.Note, Schedule: n.definition(), Follows: follows,
 	})
@@ -338,8 +339,9 @@ func (h *scheduleCommandHandler) redeclare(sc, declared *Schedule, p *PutSchedul
 		h.refreshUnstarted(sc, &n) // an edit had anticipated the declaration
 	}
 
-	n.Declaration = p.declarationAfter(sc, sc.Last)
-	if n.App == sc.App && n.Gen == sc.Gen && n.Declared == sc.Declared && n.Declaration == sc.Declaration {
+	n.Declaration, n.SkipsDrain = p.declarationAfter(sc, sc.Last), p.skipsDrainAfter(sc)
+	sameDeclaration := n.App == sc.App && n.Gen == sc.Gen && n.Declared == sc.Declared && n.Declaration == sc.Declaration
+	if sameDeclaration && n.SkipsDrain == sc.SkipsDrain {
 		return
 	}
 	h.schedules.publish(&n)

@@ -32,6 +32,14 @@ func (p *PutSchedule) declarationAfter(old *Schedule, version uint64) *Declarati
 	return &next
 }
 
+// skipsDrainAfter returns the SkipsDrain that the schedule old, which may be nil, has after p.
+func (p *PutSchedule) skipsDrainAfter(old *Schedule) bool {
+	if old != nil && p.Declared == 0 && (old.Declared != 0 || p.Converts != 0) {
+		return old.SkipsDrain
+	}
+	return p.SkipsDrain
+}
+
 // inputDeclaredAfter reports whether sc has its input from a declaration that changed it after the
 // given version.
 func (sc *Schedule) inputDeclaredAfter(version uint64) bool {

@@ -476,6 +476,10 @@ type PutSchedule struct {
 	// Declaration may accompany Declared. Schedule differs from it by the edits that
 	// the caller has preserved. Level 9.
 	Declaration *Declaration `msg:"de,omitempty" json:",omitempty"`
+
+	// SkipsDrain replaces that field of the schedule, even if the definition is unchanged. It is
+	// ignored in an edit of a declared schedule, and with Converts. Level 10.
+	SkipsDrain bool `msg:"sd,omitempty" json:",omitempty"`
 }
 
 // StepChanges lists the steps of a schedule whose task or input an edit changes. The state

@@ -93,6 +93,7 @@ var features = append([]versionGatedFeature{
 	{"confirming that a task varies by process", format.VaryingPlacement.Level(), func(c *Command) bool { return c.Kind == KindSettleVarying }},
 	{"making schedules follow their task again", format.PlacementMarks.Level(), (*Command).endsMarks},
 	{"copying the tick of a run", format.InheritedTicks.Level(), copiesTick},
+	{"copying the period of a run", format.InheritedPeriods.Level(), copiesPeriod},
 	{"Reschedule", Level2, func(c *Command) bool { return c.Kind == KindReschedule }},
 	{"ChangeRuns", format.RunChanges.Level(), func(c *Command) bool { return c.Kind == KindChangeRun }},
 	{"ChangeRuns", format.RunChanges.Level(), addsNewStep(func(n *NewStep) bool { return n.Overridden != 0 || n.Overrides != nil })},
@@ -177,6 +178,10 @@ var features = append([]versionGatedFeature{
 		return c.Schedule != nil && (c.Schedule.Schedule.Trigger.OncePer != 0 || c.Schedule.Period != nil)
 	}},
 	{"recording the declaration of a schedule", format.DeclarationRecords.Level(), func(c *Command) bool { return c.Schedule != nil && c.Schedule.Declaration != nil }},
+	{"recording that a worker declared a schedule", format.WorkerDeclarations.Level(), func(c *Command) bool {
+		return c.Schedule != nil && c.Schedule.Declaration != nil && c.Schedule.Declaration.ByWorker
+	}},
+	{"treating a drain as an outage", format.DrainedTicks.Level(), func(c *Command) bool { return c.Schedule != nil && c.Schedule.SkipsDrain }},
 	{"restoring a renamed schedule", format.ReturningSchedules.Level(), func(c *Command) bool { return c.Schedule != nil && c.Schedule.SkipGap }},
 	{"adding slots to a running process", format.SessionSlots.Level(), func(c *Command) bool {
 		return c.Defaults != nil && c.Defaults.Update != nil && c.Defaults.Update.Slots != 0

@@ -11,6 +11,10 @@ import (
 func format10Records() map[string]record {
 	records := format9Records()
 	records["merged-tick"] = &store.RunMore{Merged: &store.MergedTick{At: 1, Since: 2}}
+	records["tick-period"] = &store.RunTick{At: 2, Since: 1}
+	records["worker-declaration"] = &store.Declaration{Own: 1, Input: 2, ByWorker: true}
+	records["drain-schedule"] = &store.Schedule{ID: "s", SkipsDrain: true}
+	records["drain-put"] = &store.PutSchedule{Schedule: store.Schedule{ID: "s"}, SkipsDrain: true}
 	records["server-wait-report"] = &store.Report{Outcome: store.OutcomeRetryAfter, Delay: 2, ServerDelay: 1}
 	records["server-wait-run"] = &store.RunMore{ServerWait: &store.ServerWait{Until: 1, Session: 2, Fence: 3}}
 	records["server-wait-session"] = &store.Session{ID: 1, Node: "n", ReloadFence: 2}

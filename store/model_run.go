@@ -483,6 +483,10 @@ func (m *RunMore) expiredBy(elapsed int64) bool { return m.ExpireAt != 0 && m.Ex
 type RunTick struct {
 	At   int64  `msg:"a"`           // [RunMore].Nominal, or the creation time after a manual start
 	Zone string `msg:"z,omitempty"` // IANA name; "" is UTC
+
+	// Since is the start of the period that ends with At, as in [RunMore], or 0 if that is
+	// unknown. Level 10.
+	Since int64 `msg:"b,omitempty" json:",omitempty"`
 }
 
 // A ServerWait is the delay that a server asked of an HTTP task, in the last attempt of a run

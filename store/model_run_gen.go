@@ -1561,12 +1561,16 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendNil(o)
 			} else {
 				// check for omitted fields
-				zb0002Len := uint32(2)
-				var zb0002Mask uint8 /* 2 bits */
+				zb0002Len := uint32(3)
+				var zb0002Mask uint8 /* 3 bits */
 				_ = zb0002Mask
 				if z.Tick.Zone == "" {
 					zb0002Len--
 					zb0002Mask |= 0x2
+				}
+				if z.Tick.Since == 0 {
+					zb0002Len--
+					zb0002Mask |= 0x4
 				}
 				// variable map header, size zb0002Len
 				o = append(o, 0x80|uint8(zb0002Len))
@@ -1580,6 +1584,11 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 						// string "z"
 						o = append(o, 0xa1, 0x7a)
 						o = msgp.AppendString(o, z.Tick.Zone)
+					}
+					if (zb0002Mask & 0x4) == 0 { // if not omitted
+						// string "b"
+						o = append(o, 0xa1, 0x62)
+						o = msgp.AppendInt64(o, z.Tick.Since)
 					}
 				}
 			}
@@ -2107,6 +2116,12 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 						z.Tick.Zone, bts, err = msgp.ReadStringBytes(bts)
 						if err != nil {
 							err = msgp.WrapError(err, "Tick", "Zone")
+							return
+						}
+					case "b":
+						z.Tick.Since, bts, err = msgp.ReadInt64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Tick", "Since")
 							return
 						}
 					default:
@@ -2702,7 +2717,7 @@ func (z *RunMore) Msgsize() (s int) {
 	if z.Tick == nil {
 		s += msgp.NilSize
 	} else {
-		s += 1 + 2 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Tick.Zone)
+		s += 1 + 2 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Tick.Zone) + 2 + msgp.Int64Size
 	}
 	s += 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3
 	if z.Merged == nil {
@@ -2855,12 +2870,16 @@ func (z RunState) Msgsize() (s int) {
 func (z RunTick) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(2)
-	var zb0001Mask uint8 /* 2 bits */
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
 	_ = zb0001Mask
 	if z.Zone == "" {
 		zb0001Len--
 		zb0001Mask |= 0x2
+	}
+	if z.Since == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -2874,6 +2893,11 @@ func (z RunTick) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "z"
 			o = append(o, 0xa1, 0x7a)
 			o = msgp.AppendString(o, z.Zone)
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "b"
+			o = append(o, 0xa1, 0x62)
+			o = msgp.AppendInt64(o, z.Since)
 		}
 	}
 	return
@@ -2909,6 +2933,12 @@ func (z *RunTick) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Zone")
 				return
 			}
+		case "b":
+			z.Since, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Since")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2923,7 +2953,7 @@ func (z *RunTick) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z RunTick) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Zone)
+	s = 1 + 2 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Zone) + 2 + msgp.Int64Size
 	return
 }
 

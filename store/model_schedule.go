@@ -245,6 +245,10 @@ type Schedule struct {
 	// HasOlderRun is set if the last tick was blocked by, or merged into, a run that
 	// differs from the definition and is still live. Level 9.
 	HasOlderRun bool `msg:"or,omitempty" json:",omitempty"`
+
+	// SkipsDrain makes CatchUpNone apply to the ticks that a leader cannot start because it is
+	// shutting down. It is not part of the definition; see [PutSchedule]. Level 10.
+	SkipsDrain bool `msg:"sd,omitempty" json:",omitempty"`
 }
 
 // A Declaration describes what code or a file last declared for a schedule, so that later
@@ -262,6 +266,9 @@ type Declaration struct {
 	// [PauseSchedule] command.
 	Paused       bool `msg:"p,omitempty"`
 	PauseIgnored bool `msg:"g,omitempty"`
+
+	// ByWorker is set if a remote worker sent it, rather than a node. Level 10.
+	ByWorker bool `msg:"w,omitempty" json:",omitempty"`
 }
 
 // A ScheduleDeletion records who deleted a schedule, and when.
@@ -575,7 +582,7 @@ type Session struct {
 	Exit *ProcessExit `msg:"ex,omitempty"` // how its process died, if known; level 5
 	Site *SiteBinding `msg:"si,omitempty"` // nil unless the worker is a site; level 5
 
-	Edition uint16 `msg:"ed,omitempty"` // the year of its process's edition, only for display; level 10
+	Edition uint16 `msg:"ed,omitempty"` // the year of its process's edition; level 10
 
 	// CountsCanceled makes its handlers count toward limits and overlap policies after a cancellation
 	// or total timeout, until they are reported or exceed [StopTimeout]. It requires format level 10.

@@ -55,7 +55,8 @@ func (p *PutSchedule) Again(old *Schedule) bool {
 // application (App) and release (Gen) repeats its last declaration of the schedule. old
 // is the stored schedule, or nil if there is none.
 func (p *PutSchedule) Idle(old *Schedule) bool {
-	return p.Again(old) && p.Schedule.App == old.App && p.Schedule.Gen == old.Gen && p.declarationAfter(old, old.Version) == old.Declaration
+	sameRelease := p.Again(old) && p.Schedule.App == old.App && p.Schedule.Gen == old.Gen
+	return sameRelease && p.declarationAfter(old, old.Version) == old.Declaration && p.SkipsDrain == old.SkipsDrain
 }
 
 // KeepsTick reports whether updating a schedule leaves its next tick unchanged. The

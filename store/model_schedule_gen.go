@@ -785,8 +785,8 @@ func (z *Decided) Msgsize() (s int) {
 func (z *Declaration) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(6)
-	var zb0001Mask uint8 /* 6 bits */
+	zb0001Len := uint32(7)
+	var zb0001Mask uint8 /* 7 bits */
 	_ = zb0001Mask
 	if z.Fields == nil {
 		zb0001Len--
@@ -803,6 +803,10 @@ func (z *Declaration) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.PauseIgnored == false {
 		zb0001Len--
 		zb0001Mask |= 0x20
+	}
+	if z.ByWorker == false {
+		zb0001Len--
+		zb0001Mask |= 0x40
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -837,6 +841,11 @@ func (z *Declaration) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "g"
 			o = append(o, 0xa1, 0x67)
 			o = msgp.AppendBool(o, z.PauseIgnored)
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "w"
+			o = append(o, 0xa1, 0x77)
+			o = msgp.AppendBool(o, z.ByWorker)
 		}
 	}
 	return
@@ -909,6 +918,12 @@ func (z *Declaration) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "PauseIgnored")
 				return
 			}
+		case "w":
+			z.ByWorker, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "ByWorker")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -923,7 +938,7 @@ func (z *Declaration) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Declaration) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize + (len(z.Fields) * (msgp.Uint64Size)) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize
+	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize + (len(z.Fields) * (msgp.Uint64Size)) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.BoolSize
 	return
 }
 
@@ -1971,8 +1986,8 @@ func (z RetentionClass) Msgsize() (s int) {
 func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(48)
-	var zb0001Mask uint64 /* 48 bits */
+	zb0001Len := uint32(49)
+	var zb0001Mask uint64 /* 49 bits */
 	_ = zb0001Mask
 	if z.Input == nil {
 		zb0001Len--
@@ -2137,6 +2152,10 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.HasOlderRun == false {
 		zb0001Len--
 		zb0001Mask |= 0x800000000000
+	}
+	if z.SkipsDrain == false {
+		zb0001Len--
+		zb0001Mask |= 0x1000000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -2550,6 +2569,11 @@ func (z *Schedule) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "or"
 			o = append(o, 0xa2, 0x6f, 0x72)
 			o = msgp.AppendBool(o, z.HasOlderRun)
+		}
+		if (zb0001Mask & 0x1000000000000) == 0 { // if not omitted
+			// string "sd"
+			o = append(o, 0xa2, 0x73, 0x64)
+			o = msgp.AppendBool(o, z.SkipsDrain)
 		}
 	}
 	return
@@ -3210,6 +3234,12 @@ func (z *Schedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "HasOlderRun")
 				return
 			}
+		case "sd":
+			z.SkipsDrain, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "SkipsDrain")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -3302,7 +3332,7 @@ func (z *Schedule) Msgsize() (s int) {
 	} else {
 		s += z.Declaration.Msgsize()
 	}
-	s += 3 + msgp.BoolSize
+	s += 3 + msgp.BoolSize + 3 + msgp.BoolSize
 	return
 }
 

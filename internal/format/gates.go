@@ -435,6 +435,10 @@ const OncePerPeriod Gate = 7
 // only their own due time.
 const InheritedTicks Gate = 8
 
+// InheritedPeriods passes the start of a scheduled run's period on with its tick. Before, its
+// steps and copies had only the end.
+const InheritedPeriods Gate = 10
+
 // LogDigest stores a digest of the applied entries. Before, nodes could not detect that two
 // leaders of one term had sent them different entries.
 const LogDigest Gate = 8
@@ -485,6 +489,14 @@ const NestedDeletions Gate = 8
 // DeclarationsBeforeCatchUp lets a starting leader hold missed ticks until its declarations are
 // stored. Before, the previous release's catch-up policy decided them.
 const DeclarationsBeforeCatchUp Gate = 9
+
+// WorkerDeclarations records that a remote worker declared a schedule, so that a new leader can
+// hold its missed ticks for that worker. Before, the previous release's catch-up policy decided them.
+const WorkerDeclarations Gate = 10
+
+// DrainedTicks stores whether a schedule treats a leader's drain as an outage. Before, a tick of
+// that time got a run, which waited for the restart even under CatchUpNone.
+const DrainedTicks Gate = 10
 
 // DeclarationRecords stores a description of a schedule's last declaration. Before, only its hash
 // was known, so a change of the task's options replaced all edits of the schedule.

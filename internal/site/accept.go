@@ -190,5 +190,8 @@ func (c *connection) newCopy(a *assignment, checkpoint []byte) *store.Run {
 	if c.Node.Replica.AtLevel(format.InheritedTicks.Level()) {
 		more.Tick, more.OncePer = r.More.Tick, r.More.OncePer
 	}
+	if more.Tick != nil && !c.Node.Replica.AtLevel(format.InheritedPeriods.Level()) {
+		more.Tick = &store.RunTick{At: more.Tick.At, Zone: more.Tick.Zone}
+	}
 	return &store.Run{Spec: spec, Input: r.Input, Key: r.Key, Due: a.delay, More: more}
 }

@@ -37,3 +37,32 @@ def test_fake_execution():
     assert (run.tick_time.month, run.scheduled_at.month) == (3, 2)
     assert FakeExecution(schedule="bill").tick_time is not None
     assert FakeExecution().tick_time is None
+
+
+@pytest.mark.parametrize("zone", ["Australia/Sydney", "Pacific/Newly_Added"])
+def test_period_has_the_offset_of_each_end(node, serve, zone):
+    serve(lambda _: [at.isoformat() for at in escapement.current().period])
+    start = datetime(2026, 9, 1, 9, tzinfo=TICK.tzinfo)
+    node.next("Work").assign(
+        1,
+        tick_time=int(TICK.timestamp()) * 10**9,
+        tick_zone=zone,
+        tick_offset=11 * 3600,
+        period_start=int(start.timestamp()) * 10**9,
+        period_start_offset=10 * 3600,
+    )
+    want = ["2026-09-01T09:00:00+10:00", "2027-03-01T09:00:00+11:00"]
+    assert json.loads(node.report().result) == want
+
+
+def test_no_period_from_an_older_node(node, serve):
+    serve(lambda _: [escapement.current().period])
+    node.next("Work").assign(1, tick_time=int(TICK.timestamp()) * 10**9)
+    assert json.loads(node.report().result) == [None]
+
+
+def test_fake_period():
+    period = (TICK.replace(month=2), TICK)
+    run = FakeExecution(period=period)
+    assert (run.period, run.tick_time) == (period, TICK)
+    assert FakeExecution(schedule="bill").period is None

@@ -102,6 +102,7 @@ func (g *Generator) putSchedule(s *store.State) store.Command {
 	if old := s.Schedule(sc.ID); old != nil && format.FollowingSchedules.Open(s) && s.Meta().Index%5 == 0 {
 		p.Converts = old.Version
 	}
+	p.SkipsDrain = format.DrainedTicks.Open(s) && s.Meta().Index%2 == 0
 	return store.Command{Kind: store.KindPutSchedule, Schedule: p}
 }
 

@@ -153,6 +153,9 @@ func (g *Generator) debounceOrReschedule(s *store.State) store.Command {
 	}
 	if format.InheritedTicks.Open(s) && s.Meta().Index%3 == 0 {
 		c.Enqueue.Runs[0].Tick = &store.RunTick{At: 1, Zone: "Asia/Tokyo"}
+		if format.InheritedPeriods.Open(s) {
+			c.Enqueue.Runs[0].Tick.Since = -1
+		}
 	}
 	spec := g.spec()
 	spec.Task, spec.Queue, spec.AtMostOnce = tasks[0], queues[0], g.oneIn(4) // few scopes, so that keys repeat

@@ -59,6 +59,8 @@ func HTTP(name string, defaults ...scheduler.RunOption) scheduler.Task[Request, 
 // [scheduler.Execution.IdempotencyKey]), Escapement-Fence, which increases with
 // each attempt, and traceparent and tracestate if the run is traced. If the run has a
 // [scheduler.Execution.TickTime], Escapement-Tick-Time holds it in RFC 3339 format.
+// Escapement-Period-Start and Escapement-Period-End likewise hold its
+// [scheduler.Execution.Period].
 type Endpoint struct {
 	Method string            // default: POST
 	URL    string            // such as https://billing.internal/v1/{customer}; no placeholders in scheme or host
@@ -254,6 +256,10 @@ func (c *httpRunner) request(ctx context.Context, in Request, secrets map[string
 	r.Header.Set("Escapement-Fence", strconv.FormatUint(x.Fence(), 10))
 	if tick, ok := x.TickTime(); ok {
 		r.Header.Set("Escapement-Tick-Time", tick.Format(time.RFC3339))
+	}
+	if start, end, ok := x.Period(); ok {
+		r.Header.Set("Escapement-Period-Start", start.Format(time.RFC3339))
+		r.Header.Set("Escapement-Period-End", end.Format(time.RFC3339))
 	}
 	passTrace(ctx, r.Header.Set)
 	if len(body) > 0 {

@@ -36,6 +36,7 @@ type Program struct {
 	//	ESCAPEMENT_IDEMPOTENCY_KEY see [scheduler.Execution.IdempotencyKey]
 	//	ESCAPEMENT_SCHEDULED_AT    scheduled time, such as 2026-01-02T03:04:05Z
 	//	ESCAPEMENT_TICK_TIME       if any, such as 2026-03-01T09:00:00+11:00; see [scheduler.Execution.TickTime]
+	//	ESCAPEMENT_PERIOD_START    with ESCAPEMENT_PERIOD_END, likewise; see [scheduler.Execution.Period]
 	//	ESCAPEMENT_PARAM_TARGET    value of the parameter "target"
 	//	ESCAPEMENT_UNITS_GPU       assigned units of the resource "gpu", such as 4,5; see [scheduler.Uses]
 	//	ESCAPEMENT_SHARD_INDEX     with ESCAPEMENT_SHARD_COUNT; see [scheduler.Execution.Shard]
@@ -286,6 +287,10 @@ func (p *Program) environment(ctx context.Context, in Args, secrets map[string]s
 	add("ESCAPEMENT_SCHEDULED_AT", x.ScheduledAt().Format(time.RFC3339))
 	if tick, ok := x.TickTime(); ok {
 		add("ESCAPEMENT_TICK_TIME", tick.Format(time.RFC3339))
+	}
+	if start, end, ok := x.Period(); ok {
+		add("ESCAPEMENT_PERIOD_START", start.Format(time.RFC3339))
+		add("ESCAPEMENT_PERIOD_END", end.Format(time.RFC3339))
 	}
 	index, count := x.Shard()
 	add("ESCAPEMENT_SHARD_INDEX", fmt.Sprint(index))

@@ -186,6 +186,10 @@ func setTick(a *pb.Assignment, tick store.RunTick) {
 	}
 	_, offset := time.Unix(0, tick.At).In(zone).Zone()
 	a.TickTime, a.TickZone, a.TickOffset = tick.At, tick.Zone, int32(offset)
+	if tick.Since != 0 {
+		_, offset = time.Unix(0, tick.Since).In(zone).Zone()
+		a.PeriodStart, a.PeriodStartOffset = tick.Since, int32(offset)
+	}
 }
 
 // A frameDecoder decodes the leader's messages for a Go worker.

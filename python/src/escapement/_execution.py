@@ -90,15 +90,20 @@ class Execution:
         disagrees with the node's.
         """
         a = self._assignment
-        if not a.tick_time:
+        return _local_time(a.tick_time, a.tick_zone, a.tick_offset) if a.tick_time else None
+
+    @functools.cached_property
+    def period(self) -> tuple[datetime, datetime] | None:
+        """The start and end of the period to process, as for an incremental export.
+
+        It starts at the tick of the schedule's last successful run, and ends at tick_time. It is
+        the same in a scheduled run, in its steps and in a copy that is run again. It is None for
+        other runs, if the start is unknown, and with nodes before 0.11.0.
+        """
+        a = self._assignment
+        if not a.period_start or self.tick_time is None:
             return None
-        utc = datetime.fromtimestamp(0, timezone.utc) + timedelta(microseconds=a.tick_time // 1000)
-        fixed = utc.astimezone(timezone(timedelta(seconds=a.tick_offset)))
-        try:
-            named = utc.astimezone(zoneinfo.ZoneInfo(a.tick_zone)) if a.tick_zone else fixed
-        except (zoneinfo.ZoneInfoNotFoundError, ValueError, OSError):
-            return fixed
-        return named if named.utcoffset() == fixed.utcoffset() else fixed
+        return _local_time(a.period_start, a.tick_zone, a.period_start_offset), self.tick_time
 
     @functools.cached_property
     def meta(self) -> Mapping[str, str]:
@@ -204,3 +209,14 @@ def current_log() -> Log | None:
     """Return the calling handler's run log. A task that outlives its handler has none."""
     execution = CURRENT.get(None)
     return execution._log if execution and not execution._attempt.ended else None
+
+
+def _local_time(unix_ns: int, zone: str, offset: int) -> datetime:
+    """Return a time in the named zone, or at the offset (s) if that zone does not have it."""
+    utc = datetime.fromtimestamp(0, timezone.utc) + timedelta(microseconds=unix_ns // 1000)
+    fixed = utc.astimezone(timezone(timedelta(seconds=offset)))
+    try:
+        named = utc.astimezone(zoneinfo.ZoneInfo(zone)) if zone else fixed
+    except (zoneinfo.ZoneInfoNotFoundError, ValueError, OSError):
+        return fixed
+    return named if named.utcoffset() == fixed.utcoffset() else fixed

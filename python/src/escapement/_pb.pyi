@@ -297,7 +297,9 @@ class Assignment(_Message):
     tick_time: _b.int
     tick_zone: _b.str
     tick_offset: _b.int
-    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., due: _b.int = ..., task: _b.str = ..., input: _b.bytes = ..., attempt: _b.int = ..., timeout: _b.int = ..., schedule: _b.str = ..., scheduled_at: _b.int = ..., traceparent: _b.str = ..., checkpoint: _b.bytes = ..., meta: _abc.Mapping[_b.str, _b.str] = ..., uses: _abc.Mapping[_b.str, _b.int] = ..., idempotency_key: _b.bytes = ..., exclusive: _b.bool = ..., at_most_once: _b.bool = ..., input_from: _b.bytes = ..., heartbeat_timeout: _b.int = ..., input_schedule: _b.str = ..., shared_trace: _b.bool = ..., tenant: _b.str = ..., tenant_known: _b.bool = ..., tick_time: _b.int = ..., tick_zone: _b.str = ..., tick_offset: _b.int = ...) -> None: ...
+    period_start: _b.int
+    period_start_offset: _b.int
+    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., due: _b.int = ..., task: _b.str = ..., input: _b.bytes = ..., attempt: _b.int = ..., timeout: _b.int = ..., schedule: _b.str = ..., scheduled_at: _b.int = ..., traceparent: _b.str = ..., checkpoint: _b.bytes = ..., meta: _abc.Mapping[_b.str, _b.str] = ..., uses: _abc.Mapping[_b.str, _b.int] = ..., idempotency_key: _b.bytes = ..., exclusive: _b.bool = ..., at_most_once: _b.bool = ..., input_from: _b.bytes = ..., heartbeat_timeout: _b.int = ..., input_schedule: _b.str = ..., shared_trace: _b.bool = ..., tenant: _b.str = ..., tenant_known: _b.bool = ..., tick_time: _b.int = ..., tick_zone: _b.str = ..., tick_offset: _b.int = ..., period_start: _b.int = ..., period_start_offset: _b.int = ...) -> None: ...
 
 class Cancel(_Message):
     ended: _abc.MutableSequence[Ended]

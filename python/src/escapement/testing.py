@@ -55,6 +55,7 @@ class FakeExecution(Execution):
         checkpoint: What resume returns until the handler saves another, unless it is None.
         units: The units of each resource, such as {"gpu": [0]}.
         scheduled_at: It is also the tick_time, which keeps its zone.
+        period: The start and end of the period. The end is the default of scheduled_at.
         tenant: The run's tenant, to which the runs and schedules that the handler creates belong.
     """
 
@@ -76,8 +77,11 @@ class FakeExecution(Execution):
         units: Mapping[str, Sequence[int]] | None = None,
         schedule: str | None = None,
         scheduled_at: datetime | None = None,
+        period: tuple[datetime, datetime] | None = None,
         tenant: str = "",
     ) -> None:
+        if period and not scheduled_at:
+            scheduled_at = period[1]
         assignment = pb.Assignment(
             run=new_run_id() if run_id is None else parse_run_id(run_id),
             task=task,
@@ -99,6 +103,7 @@ class FakeExecution(Execution):
         super().__init__(state, recorder, recorder)
         if scheduled_at or schedule:
             self.tick_time = scheduled_at or self.scheduled_at
+        self.period = period
 
         self.logs, self.checkpoints, self.reported = recorder.lines, recorder.states, []
         self._stop: Reason | None = None

@@ -2973,11 +2973,14 @@ type Assignment struct {
 	TenantKnown   bool   `protobuf:"varint,28,opt,name=tenant_known,json=tenantKnown,proto3" json:"tenant_known,omitempty"` // false from a node before 0.8.0; read the tenant with Runs.Get
 	// The tick of a scheduled run, which its steps and copies share. Its local date is the day or
 	// month to process. Nodes before 0.9.0 send none.
-	TickTime      int64  `protobuf:"varint,29,opt,name=tick_time,json=tickTime,proto3" json:"tick_time,omitempty"`         // Unix time; 0: none
-	TickZone      string `protobuf:"bytes,30,opt,name=tick_zone,json=tickZone,proto3" json:"tick_zone,omitempty"`          // the schedule's IANA zone; empty: UTC
-	TickOffset    int32  `protobuf:"zigzag32,31,opt,name=tick_offset,json=tickOffset,proto3" json:"tick_offset,omitempty"` // seconds by which that zone was ahead of UTC at tick_time
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	TickTime   int64  `protobuf:"varint,29,opt,name=tick_time,json=tickTime,proto3" json:"tick_time,omitempty"`         // Unix time; 0: none
+	TickZone   string `protobuf:"bytes,30,opt,name=tick_zone,json=tickZone,proto3" json:"tick_zone,omitempty"`          // the schedule's IANA zone; empty: UTC
+	TickOffset int32  `protobuf:"zigzag32,31,opt,name=tick_offset,json=tickOffset,proto3" json:"tick_offset,omitempty"` // seconds by which that zone was ahead of UTC at tick_time
+	// The period to process, which ends at tick_time. Nodes before 0.11.0 send none.
+	PeriodStart       int64 `protobuf:"varint,32,opt,name=period_start,json=periodStart,proto3" json:"period_start,omitempty"`                       // Unix time; 0: none
+	PeriodStartOffset int32 `protobuf:"zigzag32,33,opt,name=period_start_offset,json=periodStartOffset,proto3" json:"period_start_offset,omitempty"` // like tick_offset, at period_start
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Assignment) Reset() {
@@ -3181,6 +3184,20 @@ func (x *Assignment) GetTickZone() string {
 func (x *Assignment) GetTickOffset() int32 {
 	if x != nil {
 		return x.TickOffset
+	}
+	return 0
+}
+
+func (x *Assignment) GetPeriodStart() int64 {
+	if x != nil {
+		return x.PeriodStart
+	}
+	return 0
+}
+
+func (x *Assignment) GetPeriodStartOffset() int32 {
+	if x != nil {
+		return x.PeriodStartOffset
 	}
 	return 0
 }
@@ -6914,7 +6931,7 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x06Assign\x12\x0e\n" +
 	"\x02at\x18\x01 \x01(\x03R\x02at\x12-\n" +
 	"\x04runs\x18\x02 \x03(\v2\x19.escapement.v1.AssignmentR\x04runs\x12\x18\n" +
-	"\arecords\x18\x03 \x01(\fR\arecords\"\x9e\a\n" +
+	"\arecords\x18\x03 \x01(\fR\arecords\"\xf1\a\n" +
 	"\n" +
 	"Assignment\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x14\n" +
@@ -6947,7 +6964,9 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\ttick_time\x18\x1d \x01(\x03R\btickTime\x12\x1b\n" +
 	"\ttick_zone\x18\x1e \x01(\tR\btickZone\x12\x1f\n" +
 	"\vtick_offset\x18\x1f \x01(\x11R\n" +
-	"tickOffset\x1a7\n" +
+	"tickOffset\x12!\n" +
+	"\fperiod_start\x18  \x01(\x03R\vperiodStart\x12.\n" +
+	"\x13period_start_offset\x18! \x01(\x11R\x11periodStartOffset\x1a7\n" +
 	"\tMetaEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a7\n" +
