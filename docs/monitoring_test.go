@@ -2,6 +2,7 @@ package docs_test
 
 import (
 	"context"
+	"errors"
 	"os"
 	"testing"
 	"time"
@@ -42,6 +43,32 @@ func TestMonitoring_ObjectivesReportSilence(t *testing.T) {
 		s.Advance(time.Minute)
 		wantMissed("invoices")
 	}, scheduler.WithEdition(2027), apitest.ProductionRetention, invoices, scheduler.WithFunc(SendMail, func(context.Context, Mail) error { return nil }))
+}
+
+var Payout = scheduler.NewJob[string]("payout", scheduler.Timeout(time.Minute), scheduler.Expect(scheduler.Objective{}))
+
+func TestMonitoring_OnlyObjectiveReportsOneFailure(t *testing.T) {
+	plain := scheduler.NewJob[string]("plain", scheduler.Timeout(time.Minute))
+	pay := func(_ context.Context, account string) error {
+		if account == "closed" {
+			return scheduler.Permanent(errors.New("the account is closed"))
+		}
+		return nil
+	}
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		for _, account := range []string{"ann", "closed", "bob"} {
+			apitest.Enqueue(t, s.Scheduler, Payout, account)
+			apitest.Enqueue(t, s.Scheduler, plain, account)
+			s.Advance(time.Second)
+		}
+		s.Advance(time.Minute)
+
+		var got []string
+		for _, p := range s.Health(t.Context()).Problems {
+			got = append(got, p.Kind+" "+p.Subject)
+		}
+		apitest.WantLines(t, "problems", got, "objective_missed payout")
+	}, scheduler.WithEdition(2027), apitest.ProductionRetention, apitest.Quiet, scheduler.WithFunc(Payout, pay), scheduler.WithFunc(plain, pay))
 }
 
 func TestMonitoring_WebhookSnippetIsValid(t *testing.T) {

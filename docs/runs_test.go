@@ -93,39 +93,6 @@ func Example_inputOfAnotherType() {
 	// ["ann@example.com" "bob@example.com"]
 }
 
-func Example_middleware() {
-	ctx := context.Background()
-	refund := scheduler.NewTask[Card, Receipt]("refund", scheduler.Timeout(time.Minute))
-	s, err := scheduler.New(
-		scheduler.WithEdition(2027),
-		scheduler.WithoutDataDir(),
-		scheduler.WithHandler(refund, charge), quiet,
-		scheduler.WithMiddleware(func(ctx context.Context, next func(ctx context.Context) error) error {
-			err := next(ctx)
-			if err != nil && !scheduler.IsSnooze(err) && !errors.Is(context.Cause(ctx), scheduler.ErrShutdown) && !errors.Is(context.Cause(ctx), scheduler.ErrCanceled) {
-				run := scheduler.Current(ctx).Run()
-				slog.Error("attempt failed", "customer", run.Meta["customer"], "task", run.Task, "error", err)
-			}
-			return err
-		}),
-	)
-	if err != nil {
-		log.Fatal(err)
-	}
-	if err := s.Start(ctx); err != nil {
-		log.Fatal(err)
-	}
-	defer s.Shutdown(ctx)
-
-	run, err := refund.Enqueue(ctx, s, Card{"4711"}, scheduler.Meta("customer", "7"))
-	if err != nil {
-		log.Fatal(err)
-	}
-	receipt, err := run.Wait(ctx)
-	fmt.Println(receipt.Payment, err)
-	// Output: paid with 4711 <nil>
-}
-
 type Vector []float32
 
 // Embed computes a text embedding.

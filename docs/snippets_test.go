@@ -10,6 +10,7 @@ import (
 	"math"
 	"net/http"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -98,6 +99,7 @@ var _ = func(config *console.Config, tenantOf func(*http.Request) string) {
 	config.Scope = func(r *http.Request) console.Scope {
 		return console.Scope{Tenants: []string{tenantOf(r)}} // from your login
 	}
+	config.Mask = func(_, field string) bool { return strings.EqualFold(field, "iban") }
 }
 
 // limits.md

@@ -22,6 +22,12 @@ var (
 	knownQuota = []scheduler.Option{
 		scheduler.WithQueue("crm", scheduler.Queue{Limit: 8, Rate: scheduler.Rate{N: 570, Per: time.Minute}}),
 	}
+	knownCustomerQuota = []scheduler.Option{
+		scheduler.WithQueue("crm", scheduler.Queue{
+			Rate:    scheduler.Rate{N: 570, Per: time.Minute},
+			KeyRate: scheduler.Rate{N: 57, Per: time.Minute},
+		}),
+	}
 	countsErrors = []scheduler.Option{
 		scheduler.WithQueue("crm", scheduler.Queue{Limit: 8, Breaker: scheduler.Breaker{Min: 5, MaxPause: 30 * time.Second}}),
 	}
@@ -70,6 +76,13 @@ func TestLongPush_KeepsKnownQuota(t *testing.T) {
 	crm := &serviceModel{latency: 100 * time.Millisecond, answer: quota(600, time.Minute)}
 	crm.pushAll(t, contactsOf("acme", 700), pushOutcome, knownQuota)
 	crm.want(t, 0, "acme", 75*time.Second)
+}
+
+func TestLongPush_KeepsKnownQuotaOfEachCustomer(t *testing.T) {
+	crm := &serviceModel{latency: 100 * time.Millisecond, answer: quota(60, time.Minute)}
+	crm.pushAll(t, append(contactsOf("acme", 114), contactsOf("zeta", 10)...), pushOutcome, knownCustomerQuota)
+	crm.want(t, 0, "acme", 2*time.Minute+5*time.Second)
+	crm.want(t, 0, "zeta", 12*time.Second)
 }
 
 // The backlog needs 30 windows, which is more than a run has attempts.
