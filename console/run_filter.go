@@ -1,7 +1,6 @@
 package console
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/jsonsearch"
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
@@ -23,7 +23,7 @@ type runMatcher struct {
 	matchesNothing bool  // nothing can match, typically because the filter is out of scope
 	retrying       *bool // if set, whether a scheduled run must be waiting for a retry
 	minDuration    time.Duration
-	text           []byte
+	text           string
 	escapedText    []byte                                               // text, JSON-escaped
 	payloads       func(*scheduler.Run) (input, result json.RawMessage) // returns the redacted payloads to search
 	allowed        func(*scheduler.Run) bool                            // authorizes a bulk action per run
@@ -39,7 +39,7 @@ func (f runsFilter) matcher(q *apiRequest) (runMatcher, error) {
 	m := runMatcher{RunFilter: scheduler.RunFilter{
 		Tasks: f.Task, Workers: f.Worker, Schedule: f.Schedule, Parent: f.Parent, Meta: f.Meta, Cause: f.Cause, From: f.From, To: f.To,
 		Key: f.Key, UniqueKey: f.UniqueKey,
-	}, text: []byte(f.Text)}
+	}, text: f.Text}
 	var queuesOverlap, tenantsOverlap bool
 	m.Queues, queuesOverlap = intersectScope(f.Queue, q.scope.Queues)
 	m.Tenants, tenantsOverlap = intersectScope(f.Tenant, q.scope.Tenants)
@@ -97,7 +97,7 @@ func (m *runMatcher) matches(r *scheduler.Run) bool {
 	if m.minDuration > 0 && attemptDuration(r) < m.minDuration {
 		return false
 	}
-	return len(m.text) == 0 || m.containsText(r)
+	return m.text == "" || m.containsText(r)
 }
 
 // containsText reports whether r's error, input or result contains the search text
@@ -116,18 +116,17 @@ func (m *runMatcher) containsText(r *scheduler.Run) bool {
 // inError searches a run's error both as stored, which is how the API returns it, and
 // as the console and the command-line tool display it in English.
 func (m *runMatcher) inError(stored string) bool {
-	text := string(m.text)
-	return strings.Contains(stored, text) || strings.Contains(message.Display(stored), text)
+	return strings.Contains(stored, m.text) || strings.Contains(message.Display(stored), m.text)
 }
 
 func (m *runMatcher) inJSON(data json.RawMessage) bool {
-	return bytes.Contains(data, m.text) || bytes.Contains(data, m.escapedText)
+	return jsonsearch.Contains(data, m.text, m.escapedText)
 }
 
 // isNative reports whether [scheduler.RunFilter] expresses the whole filter, so that
 // the console does not have to check each run.
 func (m *runMatcher) isNative() bool {
-	return m.retrying == nil && m.minDuration == 0 && len(m.text) == 0
+	return m.retrying == nil && m.minDuration == 0 && m.text == ""
 }
 
 // canAggregate reports whether the scheduler's aggregate counts support this filter.

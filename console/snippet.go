@@ -53,7 +53,7 @@ func goFilterFields(f *runMatcher) string {
 		{"Meta", len(f.Meta) > 0, fmt.Sprintf("%#v", f.Meta)},
 		{"Key", f.Key != "", strconv.Quote(f.Key)},
 		{"UniqueKey", f.UniqueKey != "", strconv.Quote(f.UniqueKey)},
-		{"Text", len(f.text) > 0, strconv.Quote(string(f.text))},
+		{"Text", f.text != "", strconv.Quote(f.text)},
 		{"Cause", f.Cause != "", strconv.Quote(f.Cause)},
 		{"Took", f.minDuration > 0, goDuration(f.minDuration)},
 		{"From", !f.From.IsZero(), fmt.Sprintf("time.UnixMilli(%d)", f.From.UnixMilli())},

@@ -1,9 +1,10 @@
 package store
 
 import (
-	"bytes"
 	"slices"
 	"strings"
+
+	"github.com/escapement-go/scheduler/internal/jsonsearch"
 )
 
 // States is a set of run states.
@@ -149,16 +150,7 @@ func (q *Query) finishedSince(r *Run) bool {
 	return r.Finished >= q.FinishedSince
 }
 
-// containsText reports whether data contains q.Text, verbatim or JSON-escaped.
-func (q *Query) containsText(data []byte) bool {
-	if bytes.Contains(data, q.Quoted) || bytes.Contains(data, []byte(q.Text)) {
-		return true
-	}
-	return bytes.Contains(q.Quoted, []byte(`\u00`)) && bytes.Contains(data, []byte(unescapeHTML.Replace(string(q.Quoted))))
-}
-
-// unescapeHTML reverts the escapes that Go's JSON encoder adds, and those of other languages do not.
-var unescapeHTML = strings.NewReplacer(`\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
+func (q *Query) containsText(data []byte) bool { return jsonsearch.Contains(data, q.Text, q.Quoted) }
 
 // A Brief is a compact run summary, so that backends can count runs by state without
 // decoding their full records.

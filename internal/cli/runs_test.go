@@ -242,3 +242,28 @@ func TestOutput_EscapesControlCharacters(t *testing.T) {
 		}
 	})
 }
+
+func TestRuns_TextMatchesEscapedJSON(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		finished := sh.run(`runs enqueue echo "M\u00fcller"`, 0)
+		time.Sleep(time.Minute)
+		pending := sh.run(`runs enqueue echo "M\u00FCller\/\u4e0a\u6d77" --in 1h`, 0)
+		other := sh.run(`runs enqueue echo "M\\u00fcller" --in 1h`, 0)
+
+		var found []string
+		for run, err := range sh.sched.Runs(sh.ctx, scheduler.RunFilter{Text: "Müller"}) {
+			if err != nil {
+				sh.Fatal(err)
+			}
+			found = append(found, run.ID.String())
+		}
+		if got, want := strings.Join(found, " "), pending+" "+finished; got != want {
+			sh.Errorf("Runs: got %s, want %s", got, want)
+		}
+
+		sh.run("runs list --text Müller", 0, pending, finished)
+		sh.run("runs cancel -y --text Müller/上海", 0)
+		sh.run("runs show "+pending, 0, `state: +canceled`)
+		sh.run("runs show "+other, 0, `state: +scheduled`)
+	})
+}

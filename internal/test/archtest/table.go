@@ -98,12 +98,13 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedtable", May: []string{"internal/threshold"}},
 		{Path: "internal/objective", Pure: true, May: []string{"internal/threshold"}},
 		{Path: "internal/attention", May: []string{"internal/schedtable"}},
-		{Path: "store", Pure: true, May: []string{"internal/objective", "dag", "internal/attention", "internal/schedtable", "internal/auditfilter", "internal/chainid", "internal/closed", "internal/format", "internal/quota", "internal/storebridge", "internal/threshold"}},
+		{Path: "store", Pure: true, May: []string{"internal/jsonsearch", "internal/objective", "dag", "internal/attention", "internal/schedtable", "internal/auditfilter", "internal/chainid", "internal/closed", "internal/format", "internal/quota", "internal/storebridge", "internal/threshold"}},
 		{Path: "internal/runspec", Pure: true, May: []string{"internal/objective", "store", "internal/storebridge/..."}},
 		{Path: "internal/workflow/retryplan", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
 		{Path: "internal/setting", Pure: true},
 		{Path: "internal/version"},
+		{Path: "internal/jsonsearch", Pure: true},
 		{Path: "internal/textparse", Pure: true},
 		{Path: "internal/httpbind"},
 		{Path: "internal/inputlimit", May: []string{"store"}},
@@ -194,7 +195,7 @@ var Escapement = ImportPolicy{
 			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/schedule/trigger", "internal/textparse", "internal/threshold", "internal/trailer", "internal/workerbridge",
 		}},
 		{Path: "worker/remote/remotepb/..."},
-		{Path: "worker/exec", May: []string{".", "store", "worker", "internal/bridge", "internal/workerbridge"}},
+		{Path: "worker/exec", May: []string{".", "store", "worker", "internal/bridge", "internal/runlog", "internal/workerbridge"}},
 		// A test in the ai module checks these rows.
 		{Path: "ai", May: []string{".", "console", "engine/cron", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind", "ai/internal/lintgroup", "ai/internal/overflow", "ai/internal/secret"}}, // never the root's internal packages
 		{Path: "ai/internal/...", May: []string{"ai/internal/textparse"}},
@@ -209,7 +210,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/notify/webhook", May: []string{"internal/notify"}},
 		{Path: "internal/taskinfo", May: []string{"store"}},
 		{Path: "internal/alerting", May: []string{"internal/objective", "internal/notify/webhook", ".", "records", "store", "internal/bridge", "internal/dispatch", "internal/node", "internal/node/failing", "internal/node/replica", "internal/notify", "internal/site/sitestatus", "internal/storebridge/..."}},
-		{Path: "console", May: []string{"internal/alerting", "internal/notify/webhook", "internal/runchange", "internal/dispatch", "internal/storebridge/...", "internal/lintgroup", "internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr", "internal/telemetry"}},
+		{Path: "console", May: []string{"internal/jsonsearch", "internal/alerting", "internal/notify/webhook", "internal/runchange", "internal/dispatch", "internal/storebridge/...", "internal/lintgroup", "internal/site/sitestatus", "internal/suggest", ".", "internal/notify", "internal/site/forward", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/failing", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/inputlimit", "internal/runspec", "internal/schedule/reconcile", "internal/schedule/schedfile", "internal/typederr", "internal/telemetry"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/stackdump", "worker", "internal/node", "internal/workerbridge", "internal/bridge", "internal/node/workflowops", "internal/schedule/reconcile", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{
