@@ -58,6 +58,9 @@ func (a *app) buildCommand(c apiCommand) *cobra.Command {
 		if err := a.fillFields(r, flags, c.argFields, rest); err != nil {
 			return err
 		}
+		if c.route == enqueueRoute {
+			a.warnOfFalseSwitches(r, flags)
+		}
 		if c.confirm != "" {
 			if err := a.confirm(ctx, fmt.Sprintf(c.confirm, args[0])); err != nil {
 				return err

@@ -83,3 +83,20 @@ func TestRunOptions_KeepTaskDefaults(t *testing.T) {
 			`"at_most_once": true`, `"cost": 3`, `"exclusive": true`)
 	}, scheduler.WithFunc(pay, func(context.Context, int) error { return nil }))
 }
+
+func TestRunOptions_WarnOfFalseSwitch(t *testing.T) {
+	train := scheduler.NewJob[int]("train", scheduler.Preemptible())
+	withServer(t, func(sh *shell) {
+		for _, flag := range []string{"preemptible", "exclusive", "at-most-once", "strict-retry", "shared-trace", "unique-per-tenant"} {
+			sh.run("runs enqueue train 1 --json --"+flag+"=false", 0, `Warning: --`+flag+`=false has no effect.*task's definition`, `"preemptible": true`)
+		}
+		sh.run(`runs update-or-start missing add --exclusive=false`, 2, `Warning: --exclusive=false`)
+		sh.run("runs enqueue train 1 --exclusive", 0, `^\S+\n$`)
+
+		// A schedule can turn a switch off.
+		sh.run("schedules set nightly --task train --input 1 --cron @daily --preemptible=false", 0)
+		if options := sh.getRun(sh.runSchedule("nightly")).Options; options["preemptible"] == true {
+			sh.Errorf("got options %v, want no preemptible", options)
+		}
+	}, scheduler.WithFunc(train, func(context.Context, int) error { return nil }))
+}

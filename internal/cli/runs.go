@@ -49,7 +49,7 @@ func (a *app) runsCommand() *cobra.Command {
 		a.streamsCommand(),
 		a.streamCommand(),
 		a.buildEnqueue(apiCommand{
-			use: "enqueue TASK [INPUT]", route: "POST runs", argFields: []string{"task", "input"}, hidden: []string{"name", "payload"},
+			use: "enqueue TASK [INPUT]", route: enqueueRoute, argFields: []string{"task", "input"}, hidden: []string{"name", "payload"},
 			example: `  escapement runs enqueue email.send '{"to": "a@example.com"}' --in 10m` + "\n  escapement runs enqueue report @input.json --requires site=berlin --wait",
 		}),
 		a.buildCommand(apiCommand{
@@ -83,7 +83,7 @@ func (a *app) runsCommand() *cobra.Command {
 			example: `  escapement runs update 178f35 add '{"sku": "tea", "quantity": 2}'`,
 		}),
 		a.buildCommand(apiCommand{
-			use: "update-or-start TASK NAME [VALUE]", route: "POST runs", idempotent: true, run: a.callUpdateOrStart,
+			use: "update-or-start TASK NAME [VALUE]", route: enqueueRoute, idempotent: true, run: a.callUpdateOrStart,
 			short:     "Send an update to the run with a unique key or ID, enqueueing it if there is none",
 			argFields: []string{"task"}, hidden: []string{"name", "payload", "debounce", "debounce_delay", "debounce_max_delay"},
 			example: `  escapement runs update-or-start cart add '{"sku": "tea"}' --unique customer-7 --input '{}'`,
@@ -196,6 +196,19 @@ func (a *app) buildEnqueue(c apiCommand) *cobra.Command {
 	cmd := a.buildCommand(c)
 	cmd.Flags().BoolVar(&wait, "wait", false, "wait for the run to finish, and fail unless it succeeds")
 	return cmd
+}
+
+const enqueueRoute = "POST runs"
+
+// warnOfFalseSwitches warns of each flag that sets a switch of a new run to false. The API
+// ignores that value, because generated clients send it for a field that is not set.
+func (a *app) warnOfFalseSwitches(r *apiRequest, flags []*apiFlag) {
+	for _, f := range flags {
+		if f.schema.kind() == "boolean" && r.fields()[f.field] == false {
+			a.client.warn(fmt.Sprintf("--%s=false has no effect, so the run keeps its task's setting. To choose for each run, "+
+				"remove the option from the task's definition, and pass --%[1]s for the runs that need it.", f.name()))
+		}
+	}
 }
 
 func (a *app) enqueueMany(ctx context.Context, r *apiRequest, args []string) (err error) {
