@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/runlog"
 )
 
@@ -66,7 +67,11 @@ func (x *Execution) Output() io.Writer {
 	}
 	s := x.openLog()
 	if s.output.Load() == nil {
-		s.output.CompareAndSwap(nil, runlog.NewLineWriter(func(line string) { x.Say(runlog.FromOutput, line) }))
+		output := runlog.NewLineWriter(func(line string) { x.Say(runlog.FromOutput, line) })
+		if x.edition().Has(edition.UnfinishedLines) {
+			output.FlushUnfinished()
+		}
+		s.output.CompareAndSwap(nil, output)
 	}
 	return s.output.Load()
 }

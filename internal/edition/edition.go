@@ -68,6 +68,13 @@ const (
 	// limit that is lowered while the node runs.
 	EnforcedMemoryLimit
 
+	// UnfinishedLines logs a line of output that has stayed unfinished for a few seconds.
+	UnfinishedLines
+
+	// DetectedDeadlocks fails a deadlocked wait unless it has a deadline, also in a batch or
+	// under a concurrency limit. A batch releases its worker slot while it waits.
+	DetectedDeadlocks
+
 	ruleCount
 )
 
@@ -90,6 +97,8 @@ var introduced = [ruleCount]Edition{
 	StrictOptions:             2027,
 	LosslessInputs:            2027,
 	EnforcedMemoryLimit:       2027,
+	UnfinishedLines:           2027,
+	DetectedDeadlocks:         2027,
 }
 
 // An Edition is a frozen set of rules, named by a year.

@@ -56,12 +56,18 @@ func split(text string, limit int) (first, rest string) {
 type LineWriter struct {
 	emit func(text string)
 
-	mu   sync.Mutex // guards line
-	line []byte     // incomplete line
+	mu      sync.Mutex
+	line    []byte      // incomplete line
+	flushed bool        // the start of the line was emitted
+	timer   *FlushTimer // nil unless unfinished lines are flushed
 }
 
 // NewLineWriter returns a LineWriter that calls emit with each line, minus the newline.
 func NewLineWriter(emit func(text string)) *LineWriter { return &LineWriter{emit: emit} }
+
+// FlushUnfinished makes o emit a line that stays unfinished for [FlushDelay]. The rest
+// becomes another line. Call it before the first write.
+func (o *LineWriter) FlushUnfinished() { o.timer = NewFlushTimer(&o.mu, o.flushLocked) }
 
 // Write implements [io.Writer]. It never fails.
 func (o *LineWriter) Write(p []byte) (int, error) {
@@ -86,7 +92,19 @@ func (o *LineWriter) Write(p []byte) (int, error) {
 			o.splitLocked()
 		}
 	}
+	if len(o.line) > 0 {
+		o.timer.Start()
+	}
 	return n, nil
+}
+
+func (o *LineWriter) flushLocked() {
+	text := bytes.TrimSuffix(WholeRunes(o.line), []byte("\r")) // it may start the line break
+	if len(text) == 0 {
+		return
+	}
+	o.emit(string(text))
+	o.line, o.flushed = append(o.line[:0], o.line[len(text):]...), true
 }
 
 func (o *LineWriter) splitLocked() {
@@ -99,8 +117,11 @@ func (o *LineWriter) splitLocked() {
 }
 
 func (o *LineWriter) endLocked() {
-	o.emit(string(bytes.TrimSuffix(o.line, []byte("\r"))))
-	o.line = o.line[:0]
+	if text := bytes.TrimSuffix(o.line, []byte("\r")); len(text) > 0 || !o.flushed {
+		o.emit(string(text))
+	}
+	o.line, o.flushed = o.line[:0], false
+	o.timer.Stop()
 }
 
 // Close emits any unterminated line.

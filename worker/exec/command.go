@@ -56,11 +56,11 @@ func (c *commandRunner) run(ctx context.Context, in Args) (Exit, error) {
 	cmd.WaitDelay = pipeDrainTimeout
 
 	end, err := c.execute(ctx, cmd)
+	out.close()
+	errs.close()
 	if err != nil {
 		return Exit{}, errors.New(out.secrets.redact(err.Error()))
 	}
-	out.close()
-	errs.close()
 
 	exit := out.exit(exitCode(cmd.ProcessState))
 	var checkErr error // ignored unless the program succeeded

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"go.opentelemetry.io/otel/trace"
@@ -280,4 +281,22 @@ func TestCommand_LiteralArgsHaveNoPlaceholders(t *testing.T) {
 	if want := "x {target} db\n"; err != nil || exit.Output != want {
 		t.Errorf("got %q, %v; want %q", exit.Output, err, want)
 	}
+}
+
+func TestLongCommand_LogsUnfinishedLinesWithEdition(t *testing.T) {
+	task := exec.Command("stuck", scheduler.Timeout(time.Hour))
+	s, _ := start(t, scheduler.WithEdition(2027), scheduler.WithDataDir(t.TempDir()),
+		exec.WithCommand(task, sh(`printf 'Password: '; printf '50%%' >&2; sleep 600`)))
+	future := apitest.Enqueue(t, s, task, exec.Args{})
+
+	got := make(map[string]string)
+	for line, err := range s.Logs(apitest.Context(t), future.ID(), scheduler.LogFilter{Follow: true}) {
+		apitest.NoError(t, err)
+		if got[line.Source] = line.Text; got["stdout"] != "" && got["stderr"] != "" {
+			break
+		}
+	}
+	apitest.WantEqual(t, "stdout", got["stdout"], "Password: ")
+	apitest.WantEqual(t, "stderr", got["stderr"], "50%")
+	cancelRun(t, future)
 }

@@ -31,6 +31,7 @@ func fetchSecrets(ctx context.Context, secrets map[string]Secret) (map[string]st
 }
 
 type redactor struct {
+	forms   []string // what replace replaces
 	replace *strings.Replacer
 	wrapped multilineBase64SecretMatcher
 	longest int // length of the longest encoded secret, allowing for line breaks
@@ -63,9 +64,9 @@ func newRedactor(secrets map[string]string) *redactor {
 	}
 
 	// Prefer the longest match.
-	longestFirst := slices.SortedFunc(maps.Keys(found), func(a, b string) int { return len(b) - len(a) })
+	r.forms = slices.SortedFunc(maps.Keys(found), func(a, b string) int { return len(b) - len(a) })
 	var pairs []string
-	for _, form := range longestFirst {
+	for _, form := range r.forms {
 		r.longest = max(r.longest, len(form))
 		pairs = append(pairs, form, "***")
 	}
