@@ -29,6 +29,8 @@ import (
 // [ErrInvalid] instead of deadlocking if the awaited run
 //   - is queued behind the handler's own run by [Queue].Ordered or [Debounce], or
 //   - cannot start because waiting handlers use up [Queue].MaxActive or KeyMaxActive.
+//     With [WithEdition], that also covers batches, cancelable contexts, and the
+//     concurrency limits of handlers that still count toward them.
 func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
 	run, _, err := s.await(ctx, id, true)
 	return run, err

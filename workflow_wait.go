@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -124,7 +125,9 @@ func waitForRun(ctx context.Context, client Client, id RunID, fromInput bool) ([
 func awaitYielding(ctx context.Context, client Client, id RunID) (Run, error) {
 	x := worker.Current(ctx)
 	if x == nil {
-		return client.Await(ctx, id)
+		resume := workerbridge.YieldBatchSlot(ctx)
+		run, err := client.Await(ctx, id)
+		return run, cmp.Or(err, resume(ctx))
 	}
 	if run, ok := findFinishedRun(client, id); ok {
 		return run, nil

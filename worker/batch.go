@@ -8,6 +8,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/postmortem"
+	"github.com/escapement-go/scheduler/internal/stackdump"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -212,6 +213,7 @@ func (b *Batch[In, Out]) execute(g *batchHandlerCall[In, Out]) {
 		errs = []error{err}
 		return
 	}
+	g.call.g = &executor{id: stackdump.CurrentID()}
 	g.call.handler = func(ctx context.Context, _ *Execution) ([]byte, error) {
 		ctx = postmortem.LabelBatch(ctx, g.members[0].labels, len(in))
 		out, errs = b.call(g.context(ctx), in)
@@ -309,7 +311,10 @@ func (b *Batch[In, Out]) finish(g *batchHandlerCall[In, Out], out []Out, errs []
 	close(g.done)
 }
 
-type batchContextKey struct{}
+type (
+	batchContextKey struct{} // for the attempts of a batch
+	batchCallKey    struct{} // for the synthetic Execution of its call
+)
 
 // context returns the context for the handler that processes the whole batch. It carries
 // all of the attempts for [CurrentBatch], and [Current] returns nil for it.
@@ -318,6 +323,7 @@ func (g *batchHandlerCall[In, Out]) context(ctx context.Context) context.Context
 	for i, m := range g.members {
 		xs[i] = m.x
 	}
+	ctx = context.WithValue(ctx, batchCallKey{}, g.call)
 	return context.WithValue(context.WithValue(ctx, executionContextKey{}, (*Execution)(nil)), batchContextKey{}, xs)
 }
 

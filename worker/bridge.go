@@ -26,6 +26,8 @@ var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	LastAppend:       (*Execution).lastAppend,
 
 	RetryAfterServer: retryAfterServer,
+	DescribeWait:     describeWait,
+	YieldBatchSlot:   yieldBatchSlot,
 
 	Activity:    func(pool any) workerbridge.Activity { return pool.(*Pool).activity() },
 	GrowSlots:   func(pool any, n int) { pool.(*Pool).growSlots(n) },

@@ -130,7 +130,12 @@ func (x *Execution) resume(ctx context.Context) error {
 
 	r := p.awaitSlotLocked(x)
 	p.mu.Unlock()
+	return r.wait(ctx)
+}
 
+// wait blocks until r has a slot or no longer needs one. If ctx is done first, it returns the cause.
+func (r *slotWaiter) wait(ctx context.Context) error {
+	x, p := r.x, r.x.pool
 	select {
 	case <-r.ready:
 		return nil

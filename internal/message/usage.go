@@ -41,6 +41,7 @@ const (
 	UsageEnqueueReplayed  = "a replay of workflow %q enqueues task %q again: enqueue it with Task.Start"
 	UsageStepDeferred     = "workflow %q declares a step in a deferred call, which is dropped when the handler exits to be replayed, and never runs if the workflow is canceled meanwhile: use Finally"
 	UsageWaitDeadline     = "workflow %q waits under a context deadline that is over a minute away, which keeps its handler in memory and which every replay restarts: race a Timer with WaitAny"
+	UsageWaitDeadlocked   = "a handler of task %q is deadlocked, because the run that it waits for needs a permit or key that waiting handlers hold: enqueue that run in another queue, or use a workflow step; with WithEdition(2027), such a wait returns an error"
 	UsageKeyOfOther       = "a run of task %q was not enqueued, because another tenant holds its unique key: set UniquePerTenant (unique_per_tenant), or enqueue shared work for a single tenant"
 	UsageKeysRescoped     = "task %q now has UniquePerTenant (unique_per_tenant), so the keys that its runs held before no longer reject duplicates: do not enqueue that work again until those keys are free, or skip what Find returns"
 	UsageCancelIncomplete = "runs of task %q still match after a bulk cancel, because they were enqueued during it, as when jobs enqueue their successors: pause their queue, tenant or schedule, wait for the running ones to end, and cancel again"

@@ -4,41 +4,37 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
 
 type waitingRunContextKey struct{}
 
+// A waitingHandler is the caller of [RunService.Await], or zero if that is not a handler.
+type waitingHandler struct {
+	run  store.RunID // on whose behalf it calls; may be zero in a batch
+	wait workerbridge.HandlerWait
+}
+
 // WithWaiter records in ctx which run's handler is calling from a remote worker, so that
-// [RunService.Await] can detect a deadlock. fence must come from [BlockedFence].
-func WithWaiter(ctx context.Context, run store.RunID, fence uint64) context.Context {
-	return context.WithValue(ctx, waitingRunContextKey{}, runWaitEdge{Run: run, Fence: fence})
+// [RunService.Await] can detect a deadlock.
+func WithWaiter(ctx context.Context, run store.RunID, wait workerbridge.HandlerWait) context.Context {
+	return context.WithValue(ctx, waitingRunContextKey{}, waitingHandler{run, wait})
 }
 
-// BlockedFence returns the calling handler's fencing token, which identifies the
-// handler in deadlock detection. It returns 0 if a wait with ctx cannot block a
-// handler forever. That is so if the caller is not on a handler's own goroutine, or
-// if ctx adds a deadline or cancellation to the handler's context.
-func BlockedFence(ctx context.Context) uint64 {
-	if x := worker.Current(ctx); x != nil && ctx.Done() == x.Context().Done() && x.OnOwnGoroutine() {
-		return x.Fence()
-	}
-	return 0
-}
-
-// newHandlerWait returns an edge for deadlock detection. It leads from the run that
-// is executing with ctx, if any, to the run that it waits for.
-func newHandlerWait(ctx context.Context, awaited *store.Run) runWaitEdge {
-	w, _ := ctx.Value(waitingRunContextKey{}).(runWaitEdge)
+// handlerAwaiting returns the handler that is executing with ctx, and is about to wait for awaited.
+func handlerAwaiting(ctx context.Context, awaited *store.Run) waitingHandler {
+	h, remote := ctx.Value(waitingRunContextKey{}).(waitingHandler)
 	if x := worker.Current(ctx); x != nil {
-		w.Run = x.ID()
-		if awaited.Step == nil { // waits for steps are frequent, and are not tracked
-			w.Fence = BlockedFence(ctx)
-		}
+		h.run = x.ID()
 	}
-	w.Awaited = awaited.ID
-	return w
+
+	// Waits for steps are frequent, and are not tracked. A lock's run has no handler that could wait.
+	if !remote && awaited.Step == nil && awaited.Spec.Task != store.Locks {
+		h.wait = workerbridge.DescribeWait(ctx)
+	}
+	return h
 }
 
 // checkKeyDeadlock returns [store.ErrInvalid] if waiter's handler would wait forever

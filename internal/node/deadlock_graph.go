@@ -15,6 +15,8 @@ type contendedResource struct {
 	run      store.RunID
 	debounce store.RunID // for a debounce key, the run that has it
 	capacity int
+
+	concurrent bool // limit is a Limit or KeyLimit, rather than a limit on active runs
 }
 
 // String describes the limit for a deadlock error, as in `MaxActive (2) of queue "q"`.
@@ -22,10 +24,48 @@ func (r contendedResource) String() string {
 	if !r.debounce.IsZero() {
 		return "the limit of one started run per debounce key"
 	}
+	if r.concurrent {
+		return r.describeConcurrency()
+	}
 	if r.limit.Key == "" {
 		return fmt.Sprintf("MaxActive (%d) of queue %q", r.capacity, r.limit.Queue)
 	}
 	return fmt.Sprintf("the active run limit (%d) of key %q in queue %q", r.capacity, r.limit.Key, r.limit.Queue)
+}
+
+func (r contendedResource) describeConcurrency() string {
+	if tenant, isTenant := (&store.Queue{Name: r.limit.Queue}).OfTenant(); isTenant {
+		return fmt.Sprintf("Limit (%d) of tenant %q", r.capacity, tenant)
+	}
+	if r.limit.Key == "" {
+		return fmt.Sprintf("Limit (%d) of queue %q", r.capacity, r.limit.Queue)
+	}
+	return fmt.Sprintf("KeyLimit (%d) of key %q in queue %q", r.capacity, r.limit.Key, r.limit.Queue)
+}
+
+// concurrencyLimits returns the limits on concurrent handlers that apply to run.
+func concurrencyLimits(st *store.State, run *store.Run) (limits []contendedResource) {
+	add := func(id store.KeyID, n uint32) {
+		if n > 0 && n != store.Unlimited {
+			limits = append(limits, contendedResource{limit: id, capacity: int(n), concurrent: true})
+		}
+	}
+	q, tenant := st.Queue(run.Spec.Queue), store.TenantQueue(run.Spec.Tenant)
+	add(store.KeyID{Queue: run.Spec.Queue}, q.Limit)
+	add(store.KeyID{Queue: tenant}, st.Bounds(tenant).Limit)
+	if run.Key != "" {
+		add(run.KeyID(), q.KeyLimit)
+	}
+	return limits
+}
+
+// neededConcurrency returns the concurrency limits of run, unless it has a lease or can
+// finish without another. run may be nil.
+func neededConcurrency(st *store.State, run *store.Run) []contendedResource {
+	if run == nil || run.State != store.Scheduled || run.Step != nil || run.Steps() != nil || hasDeadline(run) {
+		return nil
+	}
+	return concurrencyLimits(st, run)
 }
 
 // reachedLimits returns the active run limits that apply to run and have no free permit.
@@ -116,15 +156,34 @@ func compareAsVictims(a, b *waitGraphNode) int {
 	return -1
 }
 
+// A deadlockScope selects the deadlocks that a [waitGraph] contains.
+type deadlockScope uint8
+
+const (
+	failingDeadlocks deadlockScope = iota // those that fail a wait
+	allDeadlocks                          // also those that only cause a warning
+)
+
 // newWaitGraph builds the graph of the waits that are still in progress in st.
-func newWaitGraph(st *store.State, waits []runWaitEdge) (g waitGraph) {
+func newWaitGraph(st *store.State, waits []runWaitEdge, scope deadlockScope) (g waitGraph) {
 	for _, w := range waits {
 		run, awaited := st.LiveRun(w.Run), st.LiveRun(w.Awaited)
 		if run == nil || awaited == nil || run.Becomes() != store.Running || run.Fence != w.Fence {
 			continue
 		}
-		h := &waitGraphNode{runWaitEdge: w, needs: append(blockingLimits(st, awaited), contendedResource{run: awaited.ID, capacity: 1})}
+		strict := w.Strict || scope == allDeadlocks
+		if w.Lenient && !strict {
+			continue
+		}
+
+		limits := append(blockingLimits(st, awaited), neededConcurrency(st, awaited)...)
+		h := &waitGraphNode{runWaitEdge: w, needs: append(limits, contendedResource{run: awaited.ID, capacity: 1})}
 		h.addHolder(st, run)
+		if strict && w.KeepsPermit && run.Place == store.PlaceHeld {
+			for _, limit := range concurrencyLimits(st, run) {
+				h.holds = append(h.holds, heldPermit{limit, run.ID})
+			}
+		}
 		g = append(g, h)
 	}
 	g = g.withBlockedSteps(st).withSuspendedWorkflows(st)

@@ -86,6 +86,7 @@ type peerResponse struct {
 	Run          []byte                    `json:"run,omitempty"`      // an encoded store.Run
 	History      *storageops.HistoryPage   `json:"history,omitempty"`
 	HandlerWaits []runWaitEdge             `json:"handler_waits,omitempty"`
+	LenientWaits []runWaitEdge             `json:"lenient_waits,omitempty"` // apart, since nodes before 0.11.0 would fail a wait for them
 	Purge        *storageops.PurgeStatus   `json:"purge,omitempty"`
 	Connected    bool                      `json:"connected,omitempty"`
 	Silence      time.Duration             `json:"silence,omitempty"`
@@ -183,7 +184,7 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 		res.Run = p.encodedRun(*req.Run)
 	}
 	if req.HandlerWaits {
-		res.HandlerWaits = p.deadlocks.localWaits()
+		res.HandlerWaits, res.LenientWaits = splitLenient(p.deadlocks.localWaits())
 	}
 	if req.Purge {
 		res.Purge = p.storage.PurgeStatus()

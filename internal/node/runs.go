@@ -85,14 +85,14 @@ func (r *RunService) AwaitUntil(ctx context.Context, id store.RunID, stop <-chan
 	if err != nil || run.State.Final() {
 		return run, err
 	}
-	wait := newHandlerWait(ctx, run)
-	if err := r.checkKeyDeadlock(wait.Run, run); err != nil {
+	caller := handlerAwaiting(ctx, run)
+	if err := r.checkKeyDeadlock(caller.run, run); err != nil {
 		return nil, err
 	}
 
 	waitCtx, unwatch := ctx, func() {}
-	if wait.Fence != 0 && stop == nil {
-		waitCtx, unwatch = r.deadlocks.watch(ctx, wait)
+	if len(caller.wait.Attempts) > 0 && stop == nil {
+		waitCtx, unwatch = r.deadlocks.watch(ctx, caller.wait, run.ID)
 	}
 	run, err = r.replica.Receive(waitCtx, finished, stop)
 	unwatch()

@@ -34,6 +34,8 @@ type Operations[E any] struct {
 	LastAppend       func(E) (uint64, bool)
 
 	RetryAfterServer func(err error, asked, backoff time.Duration) error
+	DescribeWait     func(context.Context) HandlerWait
+	YieldBatchSlot   func(context.Context) (resume func(context.Context) error)
 
 	Activity    func(pool any) Activity
 	GrowSlots   func(pool any, n int)
@@ -49,6 +51,8 @@ var (
 	setEdition  func(pool any, e edition.Edition)
 
 	retryAfterServer func(err error, asked, backoff time.Duration) error
+	describeWait     func(context.Context) HandlerWait
+	yieldBatchSlot   func(context.Context) (resume func(context.Context) error)
 )
 
 // Register installs ops. Package worker calls it once, as "var _ = Register(...)", hence
@@ -56,6 +60,7 @@ var (
 func Register[E any](ops Operations[E]) struct{} {
 	registered, setHandlers, growSlots, activity = &ops, ops.SetHandlers, ops.GrowSlots, ops.Activity
 	setEdition, retryAfterServer = ops.SetEdition, ops.RetryAfterServer
+	describeWait, yieldBatchSlot = ops.DescribeWait, ops.YieldBatchSlot
 	return struct{}{}
 }
 

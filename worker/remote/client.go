@@ -120,10 +120,7 @@ func (c *Client) Await(ctx context.Context, id scheduler.RunID) (scheduler.Run, 
 	if err := workflow.Sync(ctx); err != nil {
 		return scheduler.Run{}, callError(err, "wait for run %v", id)
 	}
-	req := &pb.RunRequest{Run: id[:]}
-	if x := worker.Current(ctx); x != nil {
-		req.Waiter, req.WaiterFence = x.Run().ID[:], node.BlockedFence(ctx)
-	}
+	req := newAwaitRequest(ctx, id)
 	for {
 		res := new(pb.RunResponse)
 		_, err := c.nodes.invokeWithRetry(ctx, longPollTimeout, pb.Runs_Await_FullMethodName, req, res)

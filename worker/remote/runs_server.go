@@ -210,7 +210,7 @@ func (r runsServer) Await(ctx context.Context, q *pb.RunRequest) (*pb.RunRespons
 	waiting, cancel := context.WithTimeout(scheduler.Linearizable(ctx), maxLongPoll)
 	defer cancel()
 	waiting = timeskip.Of(r.node.Replica.Clock()).ForRemoteRun(waiting, runID(q.Waiter))
-	run, stored, err := root.Await(node.WithWaiter(waiting, runID(q.Waiter), q.WaiterFence), r.s, runID(q.Run))
+	run, stored, err := root.Await(node.WithWaiter(waiting, runID(q.Waiter), handlerWaitOf(q)), r.s, runID(q.Run))
 	if err != nil && waiting.Err() != nil && ctx.Err() == nil {
 		return new(pb.RunResponse), nil // the client polls again
 	}

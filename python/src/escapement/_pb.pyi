@@ -475,7 +475,16 @@ class RunRequest(_Message):
     run: _b.bytes
     waiter: _b.bytes
     waiter_fence: _b.int
-    def __init__(self, *, run: _b.bytes = ..., waiter: _b.bytes = ..., waiter_fence: _b.int = ...) -> None: ...
+    handler_wait: HandlerWait
+    def __init__(self, *, run: _b.bytes = ..., waiter: _b.bytes = ..., waiter_fence: _b.int = ..., handler_wait: HandlerWait = ...) -> None: ...
+
+class HandlerWait(_Message):
+    runs: _abc.MutableSequence[_b.bytes]
+    fences: _abc.MutableSequence[_b.int]
+    lenient: _b.bool
+    keeps_permit: _b.bool
+    strict: _b.bool
+    def __init__(self, *, runs: _abc.Iterable[_b.bytes] = ..., fences: _abc.Iterable[_b.int] = ..., lenient: _b.bool = ..., keeps_permit: _b.bool = ..., strict: _b.bool = ...) -> None: ...
 
 class RunResponse(_Message):
     run: _b.bytes

@@ -4812,6 +4812,7 @@ type RunRequest struct {
 	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
 	Waiter        []byte                 `protobuf:"bytes,2,opt,name=waiter,proto3" json:"waiter,omitempty"`                               // optional, for Await: the calling handler's run, to detect a deadlock
 	WaiterFence   uint64                 `protobuf:"varint,3,opt,name=waiter_fence,json=waiterFence,proto3" json:"waiter_fence,omitempty"` // that attempt's fence, only if the handler cannot continue or give up before Await returns
+	HandlerWait   *HandlerWait           `protobuf:"bytes,4,opt,name=handler_wait,json=handlerWait,proto3" json:"handler_wait,omitempty"`  // optional, for Await; replaces waiter_fence, and nodes before 0.11.0 ignore it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4867,6 +4868,90 @@ func (x *RunRequest) GetWaiterFence() uint64 {
 	return 0
 }
 
+func (x *RunRequest) GetHandlerWait() *HandlerWait {
+	if x != nil {
+		return x.HandlerWait
+	}
+	return nil
+}
+
+// A HandlerWait describes a handler that waits on its own thread, and without a deadline.
+type HandlerWait struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Runs          [][]byte               `protobuf:"bytes,1,rep,name=runs,proto3" json:"runs,omitempty"`                                   // its run, or all runs of its batch
+	Fences        []uint64               `protobuf:"varint,2,rep,packed,name=fences,proto3" json:"fences,omitempty"`                       // of their attempts
+	Lenient       bool                   `protobuf:"varint,3,opt,name=lenient,proto3" json:"lenient,omitempty"`                            // it is a batch, or it may cancel the wait
+	KeepsPermit   bool                   `protobuf:"varint,4,opt,name=keeps_permit,json=keepsPermit,proto3" json:"keeps_permit,omitempty"` // it has not yielded its share of the concurrency limits
+	Strict        bool                   `protobuf:"varint,5,opt,name=strict,proto3" json:"strict,omitempty"`                              // fail the wait for a deadlock that involves lenient or keeps_permit, instead of warning
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HandlerWait) Reset() {
+	*x = HandlerWait{}
+	mi := &file_escapement_v1_workers_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HandlerWait) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HandlerWait) ProtoMessage() {}
+
+func (x *HandlerWait) ProtoReflect() protoreflect.Message {
+	mi := &file_escapement_v1_workers_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HandlerWait.ProtoReflect.Descriptor instead.
+func (*HandlerWait) Descriptor() ([]byte, []int) {
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *HandlerWait) GetRuns() [][]byte {
+	if x != nil {
+		return x.Runs
+	}
+	return nil
+}
+
+func (x *HandlerWait) GetFences() []uint64 {
+	if x != nil {
+		return x.Fences
+	}
+	return nil
+}
+
+func (x *HandlerWait) GetLenient() bool {
+	if x != nil {
+		return x.Lenient
+	}
+	return false
+}
+
+func (x *HandlerWait) GetKeepsPermit() bool {
+	if x != nil {
+		return x.KeepsPermit
+	}
+	return false
+}
+
+func (x *HandlerWait) GetStrict() bool {
+	if x != nil {
+		return x.Strict
+	}
+	return false
+}
+
 type RunResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"` // JSON, as in the console's HTTP API
@@ -4876,7 +4961,7 @@ type RunResponse struct {
 
 func (x *RunResponse) Reset() {
 	*x = RunResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[61]
+	mi := &file_escapement_v1_workers_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4888,7 +4973,7 @@ func (x *RunResponse) String() string {
 func (*RunResponse) ProtoMessage() {}
 
 func (x *RunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[61]
+	mi := &file_escapement_v1_workers_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4901,7 +4986,7 @@ func (x *RunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunResponse.ProtoReflect.Descriptor instead.
 func (*RunResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{61}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RunResponse) GetRun() []byte {
@@ -4922,7 +5007,7 @@ type FindRequest struct {
 
 func (x *FindRequest) Reset() {
 	*x = FindRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[62]
+	mi := &file_escapement_v1_workers_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4934,7 +5019,7 @@ func (x *FindRequest) String() string {
 func (*FindRequest) ProtoMessage() {}
 
 func (x *FindRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[62]
+	mi := &file_escapement_v1_workers_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4947,7 +5032,7 @@ func (x *FindRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindRequest.ProtoReflect.Descriptor instead.
 func (*FindRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{62}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *FindRequest) GetTask() string {
@@ -4980,7 +5065,7 @@ type FindResponse struct {
 
 func (x *FindResponse) Reset() {
 	*x = FindResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[63]
+	mi := &file_escapement_v1_workers_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4992,7 +5077,7 @@ func (x *FindResponse) String() string {
 func (*FindResponse) ProtoMessage() {}
 
 func (x *FindResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[63]
+	mi := &file_escapement_v1_workers_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5005,7 +5090,7 @@ func (x *FindResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindResponse.ProtoReflect.Descriptor instead.
 func (*FindResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{63}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *FindResponse) GetRun() []byte {
@@ -5027,7 +5112,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[64]
+	mi := &file_escapement_v1_workers_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5039,7 +5124,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[64]
+	mi := &file_escapement_v1_workers_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5052,7 +5137,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{64}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *WatchRequest) GetRun() []byte {
@@ -5087,7 +5172,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[65]
+	mi := &file_escapement_v1_workers_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5099,7 +5184,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[65]
+	mi := &file_escapement_v1_workers_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5112,7 +5197,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{65}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *WatchResponse) GetNext() *WatchRequest {
@@ -5145,7 +5230,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[66]
+	mi := &file_escapement_v1_workers_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5157,7 +5242,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[66]
+	mi := &file_escapement_v1_workers_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5170,7 +5255,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{66}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ListRequest) GetFilter() []byte {
@@ -5190,7 +5275,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[67]
+	mi := &file_escapement_v1_workers_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5202,7 +5287,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[67]
+	mi := &file_escapement_v1_workers_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5215,7 +5300,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{67}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ListResponse) GetRuns() [][]byte {
@@ -5240,7 +5325,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[68]
+	mi := &file_escapement_v1_workers_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5252,7 +5337,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[68]
+	mi := &file_escapement_v1_workers_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5265,7 +5350,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{68}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{69}
 }
 
 type SignalRequest struct {
@@ -5280,7 +5365,7 @@ type SignalRequest struct {
 
 func (x *SignalRequest) Reset() {
 	*x = SignalRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[69]
+	mi := &file_escapement_v1_workers_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5292,7 +5377,7 @@ func (x *SignalRequest) String() string {
 func (*SignalRequest) ProtoMessage() {}
 
 func (x *SignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[69]
+	mi := &file_escapement_v1_workers_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5305,7 +5390,7 @@ func (x *SignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalRequest.ProtoReflect.Descriptor instead.
 func (*SignalRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{69}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SignalRequest) GetRun() []byte {
@@ -5350,7 +5435,7 @@ type ExtendedSignal struct {
 
 func (x *ExtendedSignal) Reset() {
 	*x = ExtendedSignal{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[70]
+	mi := &file_escapement_v1_workers_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5362,7 +5447,7 @@ func (x *ExtendedSignal) String() string {
 func (*ExtendedSignal) ProtoMessage() {}
 
 func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[70]
+	mi := &file_escapement_v1_workers_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5375,7 +5460,7 @@ func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendedSignal.ProtoReflect.Descriptor instead.
 func (*ExtendedSignal) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{70}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ExtendedSignal) GetName() string {
@@ -5423,7 +5508,7 @@ type SignalResponse struct {
 
 func (x *SignalResponse) Reset() {
 	*x = SignalResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[71]
+	mi := &file_escapement_v1_workers_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5435,7 +5520,7 @@ func (x *SignalResponse) String() string {
 func (*SignalResponse) ProtoMessage() {}
 
 func (x *SignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[71]
+	mi := &file_escapement_v1_workers_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5448,7 +5533,7 @@ func (x *SignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalResponse.ProtoReflect.Descriptor instead.
 func (*SignalResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{71}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *SignalResponse) GetRun() []byte {
@@ -5474,7 +5559,7 @@ type UpdateResponse struct {
 
 func (x *UpdateResponse) Reset() {
 	*x = UpdateResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[72]
+	mi := &file_escapement_v1_workers_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5486,7 +5571,7 @@ func (x *UpdateResponse) String() string {
 func (*UpdateResponse) ProtoMessage() {}
 
 func (x *UpdateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[72]
+	mi := &file_escapement_v1_workers_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5499,7 +5584,7 @@ func (x *UpdateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateResponse.ProtoReflect.Descriptor instead.
 func (*UpdateResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{72}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *UpdateResponse) GetRun() []byte {
@@ -5520,7 +5605,7 @@ type AwaitReplyRequest struct {
 
 func (x *AwaitReplyRequest) Reset() {
 	*x = AwaitReplyRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[73]
+	mi := &file_escapement_v1_workers_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5532,7 +5617,7 @@ func (x *AwaitReplyRequest) String() string {
 func (*AwaitReplyRequest) ProtoMessage() {}
 
 func (x *AwaitReplyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[73]
+	mi := &file_escapement_v1_workers_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5545,7 +5630,7 @@ func (x *AwaitReplyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitReplyRequest.ProtoReflect.Descriptor instead.
 func (*AwaitReplyRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{73}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *AwaitReplyRequest) GetRun() []byte {
@@ -5578,7 +5663,7 @@ type AwaitReplyResponse struct {
 
 func (x *AwaitReplyResponse) Reset() {
 	*x = AwaitReplyResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[74]
+	mi := &file_escapement_v1_workers_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5590,7 +5675,7 @@ func (x *AwaitReplyResponse) String() string {
 func (*AwaitReplyResponse) ProtoMessage() {}
 
 func (x *AwaitReplyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[74]
+	mi := &file_escapement_v1_workers_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5603,7 +5688,7 @@ func (x *AwaitReplyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitReplyResponse.ProtoReflect.Descriptor instead.
 func (*AwaitReplyResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{74}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *AwaitReplyResponse) GetReply() []byte {
@@ -5625,7 +5710,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[75]
+	mi := &file_escapement_v1_workers_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5637,7 +5722,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[75]
+	mi := &file_escapement_v1_workers_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5650,7 +5735,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{75}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *LogsRequest) GetRun() []byte {
@@ -5691,7 +5776,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[76]
+	mi := &file_escapement_v1_workers_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5703,7 +5788,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[76]
+	mi := &file_escapement_v1_workers_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5716,7 +5801,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{76}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *LogsResponse) GetSpeeches() []*Speech {
@@ -5740,7 +5825,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[77]
+	mi := &file_escapement_v1_workers_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5752,7 +5837,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[77]
+	mi := &file_escapement_v1_workers_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5765,7 +5850,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{77}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Fault) GetName() string {
@@ -5815,7 +5900,7 @@ type ExistingRun struct {
 
 func (x *ExistingRun) Reset() {
 	*x = ExistingRun{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[78]
+	mi := &file_escapement_v1_workers_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5827,7 +5912,7 @@ func (x *ExistingRun) String() string {
 func (*ExistingRun) ProtoMessage() {}
 
 func (x *ExistingRun) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[78]
+	mi := &file_escapement_v1_workers_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5840,7 +5925,7 @@ func (x *ExistingRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExistingRun.ProtoReflect.Descriptor instead.
 func (*ExistingRun) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{78}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ExistingRun) GetCall() uint32 {
@@ -5873,7 +5958,7 @@ type RescheduleRequest struct {
 
 func (x *RescheduleRequest) Reset() {
 	*x = RescheduleRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[79]
+	mi := &file_escapement_v1_workers_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5885,7 +5970,7 @@ func (x *RescheduleRequest) String() string {
 func (*RescheduleRequest) ProtoMessage() {}
 
 func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[79]
+	mi := &file_escapement_v1_workers_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5898,7 +5983,7 @@ func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleRequest.ProtoReflect.Descriptor instead.
 func (*RescheduleRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{79}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *RescheduleRequest) GetCommand() []byte {
@@ -5923,7 +6008,7 @@ type NamedRescheduleRequest struct {
 
 func (x *NamedRescheduleRequest) Reset() {
 	*x = NamedRescheduleRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[80]
+	mi := &file_escapement_v1_workers_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5935,7 +6020,7 @@ func (x *NamedRescheduleRequest) String() string {
 func (*NamedRescheduleRequest) ProtoMessage() {}
 
 func (x *NamedRescheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[80]
+	mi := &file_escapement_v1_workers_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5948,7 +6033,7 @@ func (x *NamedRescheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedRescheduleRequest.ProtoReflect.Descriptor instead.
 func (*NamedRescheduleRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{80}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *NamedRescheduleRequest) GetRun() []byte {
@@ -6001,7 +6086,7 @@ type RescheduleResponse struct {
 
 func (x *RescheduleResponse) Reset() {
 	*x = RescheduleResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[81]
+	mi := &file_escapement_v1_workers_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6013,7 +6098,7 @@ func (x *RescheduleResponse) String() string {
 func (*RescheduleResponse) ProtoMessage() {}
 
 func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[81]
+	mi := &file_escapement_v1_workers_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6026,7 +6111,7 @@ func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleResponse.ProtoReflect.Descriptor instead.
 func (*RescheduleResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{81}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{82}
 }
 
 type EditSchedulesRequest struct {
@@ -6039,7 +6124,7 @@ type EditSchedulesRequest struct {
 
 func (x *EditSchedulesRequest) Reset() {
 	*x = EditSchedulesRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[82]
+	mi := &file_escapement_v1_workers_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6051,7 +6136,7 @@ func (x *EditSchedulesRequest) String() string {
 func (*EditSchedulesRequest) ProtoMessage() {}
 
 func (x *EditSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[82]
+	mi := &file_escapement_v1_workers_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6064,7 +6149,7 @@ func (x *EditSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*EditSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{82}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *EditSchedulesRequest) GetAction() string {
@@ -6101,7 +6186,7 @@ type ScheduleEdit struct {
 
 func (x *ScheduleEdit) Reset() {
 	*x = ScheduleEdit{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[83]
+	mi := &file_escapement_v1_workers_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6113,7 +6198,7 @@ func (x *ScheduleEdit) String() string {
 func (*ScheduleEdit) ProtoMessage() {}
 
 func (x *ScheduleEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[83]
+	mi := &file_escapement_v1_workers_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6126,7 +6211,7 @@ func (x *ScheduleEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleEdit.ProtoReflect.Descriptor instead.
 func (*ScheduleEdit) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{83}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ScheduleEdit) GetId() string {
@@ -6195,7 +6280,7 @@ type EditSchedulesResponse struct {
 
 func (x *EditSchedulesResponse) Reset() {
 	*x = EditSchedulesResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[84]
+	mi := &file_escapement_v1_workers_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6207,7 +6292,7 @@ func (x *EditSchedulesResponse) String() string {
 func (*EditSchedulesResponse) ProtoMessage() {}
 
 func (x *EditSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[84]
+	mi := &file_escapement_v1_workers_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6220,7 +6305,7 @@ func (x *EditSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*EditSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{84}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *EditSchedulesResponse) GetResults() []*ScheduleResult {
@@ -6253,7 +6338,7 @@ type ScheduleResult struct {
 
 func (x *ScheduleResult) Reset() {
 	*x = ScheduleResult{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[85]
+	mi := &file_escapement_v1_workers_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6265,7 +6350,7 @@ func (x *ScheduleResult) String() string {
 func (*ScheduleResult) ProtoMessage() {}
 
 func (x *ScheduleResult) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[85]
+	mi := &file_escapement_v1_workers_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6278,7 +6363,7 @@ func (x *ScheduleResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleResult.ProtoReflect.Descriptor instead.
 func (*ScheduleResult) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{85}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ScheduleResult) GetOutcome() string {
@@ -6348,7 +6433,7 @@ type ScheduleWarning struct {
 
 func (x *ScheduleWarning) Reset() {
 	*x = ScheduleWarning{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[86]
+	mi := &file_escapement_v1_workers_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6360,7 +6445,7 @@ func (x *ScheduleWarning) String() string {
 func (*ScheduleWarning) ProtoMessage() {}
 
 func (x *ScheduleWarning) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[86]
+	mi := &file_escapement_v1_workers_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6373,7 +6458,7 @@ func (x *ScheduleWarning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleWarning.ProtoReflect.Descriptor instead.
 func (*ScheduleWarning) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{86}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ScheduleWarning) GetKind() string {
@@ -6411,7 +6496,7 @@ type ReadSchedulesRequest struct {
 
 func (x *ReadSchedulesRequest) Reset() {
 	*x = ReadSchedulesRequest{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[87]
+	mi := &file_escapement_v1_workers_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6423,7 +6508,7 @@ func (x *ReadSchedulesRequest) String() string {
 func (*ReadSchedulesRequest) ProtoMessage() {}
 
 func (x *ReadSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[87]
+	mi := &file_escapement_v1_workers_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6436,7 +6521,7 @@ func (x *ReadSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ReadSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{87}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ReadSchedulesRequest) GetId() string {
@@ -6533,7 +6618,7 @@ type ReadSchedulesResponse struct {
 
 func (x *ReadSchedulesResponse) Reset() {
 	*x = ReadSchedulesResponse{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[88]
+	mi := &file_escapement_v1_workers_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6545,7 +6630,7 @@ func (x *ReadSchedulesResponse) String() string {
 func (*ReadSchedulesResponse) ProtoMessage() {}
 
 func (x *ReadSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[88]
+	mi := &file_escapement_v1_workers_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6558,7 +6643,7 @@ func (x *ReadSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ReadSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{88}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ReadSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -6594,7 +6679,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_escapement_v1_workers_proto_msgTypes[89]
+	mi := &file_escapement_v1_workers_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6606,7 +6691,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_escapement_v1_workers_proto_msgTypes[89]
+	mi := &file_escapement_v1_workers_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6619,7 +6704,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{89}
+	return file_escapement_v1_workers_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ScheduleInfo) GetId() string {
@@ -7106,12 +7191,19 @@ const file_escapement_v1_workers_proto_rawDesc = "" +
 	"\x0fEnqueueResponse\x126\n" +
 	"\bexisting\x18\x01 \x03(\v2\x1a.escapement.v1.ExistingRunR\bexisting\x12\x12\n" +
 	"\x04runs\x18\x02 \x03(\fR\x04runs\x12.\n" +
-	"\x13read_handler_tenant\x18\x03 \x01(\bR\x11readHandlerTenant\"Y\n" +
+	"\x13read_handler_tenant\x18\x03 \x01(\bR\x11readHandlerTenant\"\x98\x01\n" +
 	"\n" +
 	"RunRequest\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x16\n" +
 	"\x06waiter\x18\x02 \x01(\fR\x06waiter\x12!\n" +
-	"\fwaiter_fence\x18\x03 \x01(\x04R\vwaiterFence\"\x1f\n" +
+	"\fwaiter_fence\x18\x03 \x01(\x04R\vwaiterFence\x12=\n" +
+	"\fhandler_wait\x18\x04 \x01(\v2\x1a.escapement.v1.HandlerWaitR\vhandlerWait\"\x8e\x01\n" +
+	"\vHandlerWait\x12\x12\n" +
+	"\x04runs\x18\x01 \x03(\fR\x04runs\x12\x16\n" +
+	"\x06fences\x18\x02 \x03(\x04R\x06fences\x12\x18\n" +
+	"\alenient\x18\x03 \x01(\bR\alenient\x12!\n" +
+	"\fkeeps_permit\x18\x04 \x01(\bR\vkeepsPermit\x12\x16\n" +
+	"\x06strict\x18\x05 \x01(\bR\x06strict\"\x1f\n" +
 	"\vRunResponse\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\"K\n" +
 	"\vFindRequest\x12\x12\n" +
@@ -7307,7 +7399,7 @@ func file_escapement_v1_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_escapement_v1_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_escapement_v1_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 97)
+var file_escapement_v1_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 98)
 var file_escapement_v1_workers_proto_goTypes = []any{
 	(Refused_Why)(0),               // 0: escapement.v1.Refused.Why
 	(Ended_Why)(0),                 // 1: escapement.v1.Ended.Why
@@ -7373,164 +7465,166 @@ var file_escapement_v1_workers_proto_goTypes = []any{
 	(*NamedRun)(nil),               // 61: escapement.v1.NamedRun
 	(*EnqueueResponse)(nil),        // 62: escapement.v1.EnqueueResponse
 	(*RunRequest)(nil),             // 63: escapement.v1.RunRequest
-	(*RunResponse)(nil),            // 64: escapement.v1.RunResponse
-	(*FindRequest)(nil),            // 65: escapement.v1.FindRequest
-	(*FindResponse)(nil),           // 66: escapement.v1.FindResponse
-	(*WatchRequest)(nil),           // 67: escapement.v1.WatchRequest
-	(*WatchResponse)(nil),          // 68: escapement.v1.WatchResponse
-	(*ListRequest)(nil),            // 69: escapement.v1.ListRequest
-	(*ListResponse)(nil),           // 70: escapement.v1.ListResponse
-	(*CancelResponse)(nil),         // 71: escapement.v1.CancelResponse
-	(*SignalRequest)(nil),          // 72: escapement.v1.SignalRequest
-	(*ExtendedSignal)(nil),         // 73: escapement.v1.ExtendedSignal
-	(*SignalResponse)(nil),         // 74: escapement.v1.SignalResponse
-	(*UpdateResponse)(nil),         // 75: escapement.v1.UpdateResponse
-	(*AwaitReplyRequest)(nil),      // 76: escapement.v1.AwaitReplyRequest
-	(*AwaitReplyResponse)(nil),     // 77: escapement.v1.AwaitReplyResponse
-	(*LogsRequest)(nil),            // 78: escapement.v1.LogsRequest
-	(*LogsResponse)(nil),           // 79: escapement.v1.LogsResponse
-	(*Fault)(nil),                  // 80: escapement.v1.Fault
-	(*ExistingRun)(nil),            // 81: escapement.v1.ExistingRun
-	(*RescheduleRequest)(nil),      // 82: escapement.v1.RescheduleRequest
-	(*NamedRescheduleRequest)(nil), // 83: escapement.v1.NamedRescheduleRequest
-	(*RescheduleResponse)(nil),     // 84: escapement.v1.RescheduleResponse
-	(*EditSchedulesRequest)(nil),   // 85: escapement.v1.EditSchedulesRequest
-	(*ScheduleEdit)(nil),           // 86: escapement.v1.ScheduleEdit
-	(*EditSchedulesResponse)(nil),  // 87: escapement.v1.EditSchedulesResponse
-	(*ScheduleResult)(nil),         // 88: escapement.v1.ScheduleResult
-	(*ScheduleWarning)(nil),        // 89: escapement.v1.ScheduleWarning
-	(*ReadSchedulesRequest)(nil),   // 90: escapement.v1.ReadSchedulesRequest
-	(*ReadSchedulesResponse)(nil),  // 91: escapement.v1.ReadSchedulesResponse
-	(*ScheduleInfo)(nil),           // 92: escapement.v1.ScheduleInfo
-	nil,                            // 93: escapement.v1.OpenRequest.LabelsEntry
-	nil,                            // 94: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                            // 95: escapement.v1.OpenRequest.DefaultsEntry
-	nil,                            // 96: escapement.v1.SetDefaultsRequest.DefaultsEntry
-	nil,                            // 97: escapement.v1.DeclareRequest.QueuesEntry
-	nil,                            // 98: escapement.v1.Assignment.MetaEntry
-	nil,                            // 99: escapement.v1.Assignment.UsesEntry
+	(*HandlerWait)(nil),            // 64: escapement.v1.HandlerWait
+	(*RunResponse)(nil),            // 65: escapement.v1.RunResponse
+	(*FindRequest)(nil),            // 66: escapement.v1.FindRequest
+	(*FindResponse)(nil),           // 67: escapement.v1.FindResponse
+	(*WatchRequest)(nil),           // 68: escapement.v1.WatchRequest
+	(*WatchResponse)(nil),          // 69: escapement.v1.WatchResponse
+	(*ListRequest)(nil),            // 70: escapement.v1.ListRequest
+	(*ListResponse)(nil),           // 71: escapement.v1.ListResponse
+	(*CancelResponse)(nil),         // 72: escapement.v1.CancelResponse
+	(*SignalRequest)(nil),          // 73: escapement.v1.SignalRequest
+	(*ExtendedSignal)(nil),         // 74: escapement.v1.ExtendedSignal
+	(*SignalResponse)(nil),         // 75: escapement.v1.SignalResponse
+	(*UpdateResponse)(nil),         // 76: escapement.v1.UpdateResponse
+	(*AwaitReplyRequest)(nil),      // 77: escapement.v1.AwaitReplyRequest
+	(*AwaitReplyResponse)(nil),     // 78: escapement.v1.AwaitReplyResponse
+	(*LogsRequest)(nil),            // 79: escapement.v1.LogsRequest
+	(*LogsResponse)(nil),           // 80: escapement.v1.LogsResponse
+	(*Fault)(nil),                  // 81: escapement.v1.Fault
+	(*ExistingRun)(nil),            // 82: escapement.v1.ExistingRun
+	(*RescheduleRequest)(nil),      // 83: escapement.v1.RescheduleRequest
+	(*NamedRescheduleRequest)(nil), // 84: escapement.v1.NamedRescheduleRequest
+	(*RescheduleResponse)(nil),     // 85: escapement.v1.RescheduleResponse
+	(*EditSchedulesRequest)(nil),   // 86: escapement.v1.EditSchedulesRequest
+	(*ScheduleEdit)(nil),           // 87: escapement.v1.ScheduleEdit
+	(*EditSchedulesResponse)(nil),  // 88: escapement.v1.EditSchedulesResponse
+	(*ScheduleResult)(nil),         // 89: escapement.v1.ScheduleResult
+	(*ScheduleWarning)(nil),        // 90: escapement.v1.ScheduleWarning
+	(*ReadSchedulesRequest)(nil),   // 91: escapement.v1.ReadSchedulesRequest
+	(*ReadSchedulesResponse)(nil),  // 92: escapement.v1.ReadSchedulesResponse
+	(*ScheduleInfo)(nil),           // 93: escapement.v1.ScheduleInfo
+	nil,                            // 94: escapement.v1.OpenRequest.LabelsEntry
+	nil,                            // 95: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                            // 96: escapement.v1.OpenRequest.DefaultsEntry
+	nil,                            // 97: escapement.v1.SetDefaultsRequest.DefaultsEntry
+	nil,                            // 98: escapement.v1.DeclareRequest.QueuesEntry
+	nil,                            // 99: escapement.v1.Assignment.MetaEntry
+	nil,                            // 100: escapement.v1.Assignment.UsesEntry
 }
 var file_escapement_v1_workers_proto_depIdxs = []int32{
-	7,  // 0: escapement.v1.ReadStreamResponse.items:type_name -> escapement.v1.StreamItem
-	8,  // 1: escapement.v1.ExchangeRequest.call:type_name -> escapement.v1.SiteCall
-	43, // 2: escapement.v1.ClaimRunsRequest.leases:type_name -> escapement.v1.Lease
-	43, // 3: escapement.v1.ClaimRunsResponse.ended:type_name -> escapement.v1.Lease
-	13, // 4: escapement.v1.ClaimRunsResponse.held:type_name -> escapement.v1.HeldRun
-	13, // 5: escapement.v1.SiteDeletion.runs:type_name -> escapement.v1.HeldRun
-	15, // 6: escapement.v1.SyncSiteResponse.deletions:type_name -> escapement.v1.SiteDeletion
-	19, // 7: escapement.v1.OpenSiteRequest.worker:type_name -> escapement.v1.OpenRequest
-	93, // 8: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	94, // 9: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
-	95, // 10: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
-	20, // 11: escapement.v1.OpenRequest.previous_exit:type_name -> escapement.v1.ProcessExit
-	96, // 12: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
-	25, // 13: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
-	26, // 14: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
-	97, // 15: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
-	31, // 16: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
-	32, // 17: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
-	33, // 18: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
-	35, // 19: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
-	36, // 20: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
-	37, // 21: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
-	38, // 22: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
-	40, // 23: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
-	41, // 24: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
-	42, // 25: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
-	30, // 26: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
-	8,  // 27: escapement.v1.FromLeader.site_call:type_name -> escapement.v1.SiteCall
-	32, // 28: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
-	43, // 29: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
-	34, // 30: escapement.v1.Ping.said:type_name -> escapement.v1.Said
-	44, // 31: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
-	0,  // 32: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
-	39, // 33: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	98, // 34: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
-	99, // 35: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
-	44, // 36: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
-	1,  // 37: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
-	2,  // 38: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
-	45, // 39: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
-	51, // 40: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
-	52, // 41: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
-	61, // 42: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
-	81, // 43: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
-	67, // 44: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
-	73, // 45: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
-	51, // 46: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
-	86, // 47: escapement.v1.EditSchedulesRequest.edits:type_name -> escapement.v1.ScheduleEdit
-	26, // 48: escapement.v1.ScheduleEdit.record:type_name -> escapement.v1.ScheduleRecord
-	88, // 49: escapement.v1.EditSchedulesResponse.results:type_name -> escapement.v1.ScheduleResult
-	80, // 50: escapement.v1.ScheduleResult.fault:type_name -> escapement.v1.Fault
-	89, // 51: escapement.v1.ScheduleResult.warnings:type_name -> escapement.v1.ScheduleWarning
-	92, // 52: escapement.v1.ReadSchedulesResponse.schedules:type_name -> escapement.v1.ScheduleInfo
-	19, // 53: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
-	28, // 54: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
-	46, // 55: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
-	48, // 56: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
-	50, // 57: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
-	54, // 58: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
-	56, // 59: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
-	58, // 60: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
-	22, // 61: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
-	24, // 62: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
-	60, // 63: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
-	63, // 64: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
-	63, // 65: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
-	69, // 66: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
-	63, // 67: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
-	72, // 68: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	78, // 69: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	85, // 70: escapement.v1.Schedules.EditSchedules:input_type -> escapement.v1.EditSchedulesRequest
-	90, // 71: escapement.v1.Schedules.ReadSchedules:input_type -> escapement.v1.ReadSchedulesRequest
-	82, // 72: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
-	83, // 73: escapement.v1.NamedRunUpdates.Reschedule:input_type -> escapement.v1.NamedRescheduleRequest
-	3,  // 74: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
-	5,  // 75: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
-	65, // 76: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
-	67, // 77: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
-	72, // 78: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
-	76, // 79: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
-	17, // 80: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
-	14, // 81: escapement.v1.Sites.SyncSite:input_type -> escapement.v1.SyncSiteRequest
-	11, // 82: escapement.v1.SiteClaims.ClaimRuns:input_type -> escapement.v1.ClaimRunsRequest
-	9,  // 83: escapement.v1.SiteCalls.Exchange:input_type -> escapement.v1.ExchangeRequest
-	21, // 84: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	29, // 85: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	47, // 86: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	49, // 87: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	53, // 88: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	55, // 89: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	57, // 90: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	59, // 91: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	23, // 92: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
-	27, // 93: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
-	62, // 94: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	64, // 95: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	64, // 96: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	70, // 97: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	71, // 98: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	74, // 99: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	79, // 100: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	87, // 101: escapement.v1.Schedules.EditSchedules:output_type -> escapement.v1.EditSchedulesResponse
-	91, // 102: escapement.v1.Schedules.ReadSchedules:output_type -> escapement.v1.ReadSchedulesResponse
-	84, // 103: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
-	84, // 104: escapement.v1.NamedRunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
-	4,  // 105: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
-	6,  // 106: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
-	66, // 107: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
-	68, // 108: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
-	75, // 109: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
-	77, // 110: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
-	18, // 111: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
-	16, // 112: escapement.v1.Sites.SyncSite:output_type -> escapement.v1.SyncSiteResponse
-	12, // 113: escapement.v1.SiteClaims.ClaimRuns:output_type -> escapement.v1.ClaimRunsResponse
-	10, // 114: escapement.v1.SiteCalls.Exchange:output_type -> escapement.v1.ExchangeResponse
-	84, // [84:115] is the sub-list for method output_type
-	53, // [53:84] is the sub-list for method input_type
-	53, // [53:53] is the sub-list for extension type_name
-	53, // [53:53] is the sub-list for extension extendee
-	0,  // [0:53] is the sub-list for field type_name
+	7,   // 0: escapement.v1.ReadStreamResponse.items:type_name -> escapement.v1.StreamItem
+	8,   // 1: escapement.v1.ExchangeRequest.call:type_name -> escapement.v1.SiteCall
+	43,  // 2: escapement.v1.ClaimRunsRequest.leases:type_name -> escapement.v1.Lease
+	43,  // 3: escapement.v1.ClaimRunsResponse.ended:type_name -> escapement.v1.Lease
+	13,  // 4: escapement.v1.ClaimRunsResponse.held:type_name -> escapement.v1.HeldRun
+	13,  // 5: escapement.v1.SiteDeletion.runs:type_name -> escapement.v1.HeldRun
+	15,  // 6: escapement.v1.SyncSiteResponse.deletions:type_name -> escapement.v1.SiteDeletion
+	19,  // 7: escapement.v1.OpenSiteRequest.worker:type_name -> escapement.v1.OpenRequest
+	94,  // 8: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	95,  // 9: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	96,  // 10: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
+	20,  // 11: escapement.v1.OpenRequest.previous_exit:type_name -> escapement.v1.ProcessExit
+	97,  // 12: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
+	25,  // 13: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
+	26,  // 14: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
+	98,  // 15: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
+	31,  // 16: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
+	32,  // 17: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
+	33,  // 18: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
+	35,  // 19: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
+	36,  // 20: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
+	37,  // 21: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
+	38,  // 22: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
+	40,  // 23: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
+	41,  // 24: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
+	42,  // 25: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
+	30,  // 26: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
+	8,   // 27: escapement.v1.FromLeader.site_call:type_name -> escapement.v1.SiteCall
+	32,  // 28: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
+	43,  // 29: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
+	34,  // 30: escapement.v1.Ping.said:type_name -> escapement.v1.Said
+	44,  // 31: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
+	0,   // 32: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
+	39,  // 33: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
+	99,  // 34: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	100, // 35: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
+	44,  // 36: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
+	1,   // 37: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
+	2,   // 38: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
+	45,  // 39: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
+	51,  // 40: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
+	52,  // 41: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
+	61,  // 42: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
+	82,  // 43: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
+	64,  // 44: escapement.v1.RunRequest.handler_wait:type_name -> escapement.v1.HandlerWait
+	68,  // 45: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
+	74,  // 46: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
+	51,  // 47: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
+	87,  // 48: escapement.v1.EditSchedulesRequest.edits:type_name -> escapement.v1.ScheduleEdit
+	26,  // 49: escapement.v1.ScheduleEdit.record:type_name -> escapement.v1.ScheduleRecord
+	89,  // 50: escapement.v1.EditSchedulesResponse.results:type_name -> escapement.v1.ScheduleResult
+	81,  // 51: escapement.v1.ScheduleResult.fault:type_name -> escapement.v1.Fault
+	90,  // 52: escapement.v1.ScheduleResult.warnings:type_name -> escapement.v1.ScheduleWarning
+	93,  // 53: escapement.v1.ReadSchedulesResponse.schedules:type_name -> escapement.v1.ScheduleInfo
+	19,  // 54: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
+	28,  // 55: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
+	46,  // 56: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
+	48,  // 57: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
+	50,  // 58: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
+	54,  // 59: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
+	56,  // 60: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
+	58,  // 61: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
+	22,  // 62: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
+	24,  // 63: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
+	60,  // 64: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
+	63,  // 65: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
+	63,  // 66: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
+	70,  // 67: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
+	63,  // 68: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
+	73,  // 69: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
+	79,  // 70: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	86,  // 71: escapement.v1.Schedules.EditSchedules:input_type -> escapement.v1.EditSchedulesRequest
+	91,  // 72: escapement.v1.Schedules.ReadSchedules:input_type -> escapement.v1.ReadSchedulesRequest
+	83,  // 73: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
+	84,  // 74: escapement.v1.NamedRunUpdates.Reschedule:input_type -> escapement.v1.NamedRescheduleRequest
+	3,   // 75: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
+	5,   // 76: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
+	66,  // 77: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
+	68,  // 78: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
+	73,  // 79: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
+	77,  // 80: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
+	17,  // 81: escapement.v1.Sites.OpenSite:input_type -> escapement.v1.OpenSiteRequest
+	14,  // 82: escapement.v1.Sites.SyncSite:input_type -> escapement.v1.SyncSiteRequest
+	11,  // 83: escapement.v1.SiteClaims.ClaimRuns:input_type -> escapement.v1.ClaimRunsRequest
+	9,   // 84: escapement.v1.SiteCalls.Exchange:input_type -> escapement.v1.ExchangeRequest
+	21,  // 85: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	29,  // 86: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	47,  // 87: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	49,  // 88: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	53,  // 89: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	55,  // 90: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	57,  // 91: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	59,  // 92: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	23,  // 93: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
+	27,  // 94: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
+	62,  // 95: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	65,  // 96: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	65,  // 97: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	71,  // 98: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	72,  // 99: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	75,  // 100: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	80,  // 101: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	88,  // 102: escapement.v1.Schedules.EditSchedules:output_type -> escapement.v1.EditSchedulesResponse
+	92,  // 103: escapement.v1.Schedules.ReadSchedules:output_type -> escapement.v1.ReadSchedulesResponse
+	85,  // 104: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	85,  // 105: escapement.v1.NamedRunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	4,   // 106: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
+	6,   // 107: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
+	67,  // 108: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
+	69,  // 109: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
+	76,  // 110: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
+	78,  // 111: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
+	18,  // 112: escapement.v1.Sites.OpenSite:output_type -> escapement.v1.OpenSiteResponse
+	16,  // 113: escapement.v1.Sites.SyncSite:output_type -> escapement.v1.SyncSiteResponse
+	12,  // 114: escapement.v1.SiteClaims.ClaimRuns:output_type -> escapement.v1.ClaimRunsResponse
+	10,  // 115: escapement.v1.SiteCalls.Exchange:output_type -> escapement.v1.ExchangeResponse
+	85,  // [85:116] is the sub-list for method output_type
+	54,  // [54:85] is the sub-list for method input_type
+	54,  // [54:54] is the sub-list for extension type_name
+	54,  // [54:54] is the sub-list for extension extendee
+	0,   // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_escapement_v1_workers_proto_init() }
@@ -7571,7 +7665,7 @@ func file_escapement_v1_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_escapement_v1_workers_proto_rawDesc), len(file_escapement_v1_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   97,
+			NumMessages:   98,
 			NumExtensions: 0,
 			NumServices:   12,
 		},
