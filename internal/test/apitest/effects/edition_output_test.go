@@ -17,8 +17,13 @@ func TestOutput_LogsUnfinishedLineWithEdition(t *testing.T) {
 				text  string
 				pause time.Duration
 			}{
-				{"quick ", 4 * time.Second}, {"line\n.", 2 * time.Second}, {".", 2 * time.Second}, {".", 2 * time.Second},
-				{"\r", time.Minute}, {"\n\nZ\xc3", time.Minute}, {"\xbcrich", 0},
+				{"quick ", 4 * time.Second},
+				{"line\n.", 2 * time.Second},
+				{".", 2 * time.Second},
+				{".", 2 * time.Second},
+				{"\r", time.Minute},
+				{"\n\nZ\xc3", time.Minute},
+				{"\xbcrich", 0},
 			} {
 				fmt.Fprint(scheduler.Current(ctx).Output(), write.text)
 				time.Sleep(write.pause)
