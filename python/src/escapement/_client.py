@@ -423,7 +423,7 @@ class Client:
         if execution and any(run.unique for run in runs) and execution.id in _run_ids(response):
             execution.log.warning(
                 "no run was enqueued, because the enqueuing run holds the unique key; "
-                "to repeat a run, use a schedule, or snooze it with unlimited attempts"
+                "to repeat a run, use a schedule"
             )
 
         ignored = request.handler_tenant and not response.read_handler_tenant
