@@ -438,6 +438,10 @@ func continueAsNew(ctx context.Context, task string, call Call) error {
 // handler is replayed, its earlier calls do not overwrite a newer value. The value
 // is encoded by [WithCodec] and limited by [WithMaxPayload].
 //
+// If v contains the ID of a new [Signal.Receive] step, Publish stores that step first, so a
+// reader can answer it at once, unless the step [Needs] one that is not stored yet. Its
+// [ExpireAfter] still starts when the handler waits. Publish starts no other step.
+//
 // Errors: [ErrInvalid] outside of a handler or if v has no JSON form,
 // [ErrPayloadTooLarge], [ErrFormatLevel].
 func Publish(ctx context.Context, v any) (err error) {
@@ -447,17 +451,18 @@ func Publish(ctx context.Context, v any) (err error) {
 	if err != nil {
 		return err
 	}
-	value, err := payload.Marshal(v)
+	plain, err := payload.Marshal(v)
 	if err != nil {
 		return fmt.Errorf("encode value: %w: %w", ErrInvalid, err)
 	}
-	if value, err = f.attempt.Seal(ctx, value); err != nil {
+	value, err := f.attempt.Seal(ctx, plain)
+	if err != nil {
 		return f.Check(ctx, err)
 	}
 	if len(value) > f.maxPayload {
 		return runspec.PayloadTooLarge("state", len(value), f.maxPayload)
 	}
-	return f.Publish(ctx, value)
+	return f.Publish(ctx, value, plain)
 }
 
 // Now returns the current time in UTC, and records it as an inline [Step] of the given

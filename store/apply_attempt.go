@@ -210,6 +210,10 @@ func (h *attemptCommandHandler) endAttempt(r *Run, n Run, rep *Report, hold hold
 	default:
 		return CodeInvalid
 	}
+
+	if rep.Outcome == OutcomeWaits || rep.Outcome == OutcomeSucceeded { // an older worker does not start them
+		h.finalizer.startEarlyWaits(r.ID, r.Waits().Early)
+	}
 	return OK
 }
 

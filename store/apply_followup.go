@@ -104,6 +104,10 @@ func (f *runFinalizer) unblock(r *Run) {
 // makeDue sets the due time and deadlines of step r, modifying r. Call it only after
 // r's dependencies have succeeded.
 func (f *runFinalizer) makeDue(r *Run) {
+	if f.isEarlyWait(r) {
+		return
+	}
+
 	due := f.after(r.Step.Delay)
 	if m := r.Step.More; m != nil && m.Due != 0 {
 		due = max(m.Due, f.meta.Elapsed)

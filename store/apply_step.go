@@ -66,6 +66,7 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	if updatesWaits {
 		st.updateWaits(a.Waits)
 		st.updateUnreceived(r.Waits(), h.meta.Elapsed)
+		st.addEarlyWaits(a.Waits.Early)
 	} else if a.Waits != nil { // the failures that led to these steps stay handled
 		st.updateWaits(&WaitUpdate{Handled: a.Waits.Handled, Causes: r.Waits().Causes, Unread: a.Waits.Unread})
 	}
@@ -82,6 +83,7 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	}
 	hold := h.childrenToHold(a.Waits)
 	if updatesWaits {
+		h.finalizer.startEarlyWaits(r.ID, a.Waits.StartEarly)
 		h.updateWaitSteps(r.ID, a.Waits)
 		h.recordOmittedStep(r, OmittedStep{Error: a.Waits.Omitted})
 		h.recordOmittedStep(r, OmittedStep{Error: a.Waits.Unordered, Unordered: true})

@@ -219,6 +219,7 @@ var features = append([]versionGatedFeature{
 	}},
 	{"canceling the steps of a branch", format.BranchCancellation.Level(), usesBranchCancellation},
 	{"recording a deferred cleanup step", format.DeferredCleanup.Level(), addsStep(func(s *Step) bool { return s.More != nil && s.More.Deferred })},
+	{"storing a wait before its deadline starts", format.EarlyWaits.Level(), usesEarlyWaits},
 	{"recording a failed branch", format.UnreceivedFailures.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Branches != nil && len(c.Steps.Waits.Branches.Failed) > 0
 	}},

@@ -52,6 +52,9 @@ func format10Records() map[string]record {
 	records["branch-step"] = &store.StepMore{BranchCanceled: true, Held: true, Deferred: true}
 	records["branch-step-update"] = &store.WaitUpdate{Cancel: []store.RunID{id(1)}, Hold: []store.RunID{id(2)}, Release: []store.RunID{id(3)}}
 
+	records["early-waits"] = &store.Waits{Early: []store.RunID{id(1)}}
+	records["early-waits-update"] = &store.WaitUpdate{Early: []store.RunID{id(1)}, StartEarly: []store.RunID{id(2)}}
+
 	started, watched := id(2), &store.RunEnding{Missing: true, State: store.Failed, Attempt: 3, Error: "e", Last: store.OutcomeCrashed, TimedOut: true, Unknown: true}
 	records["started-run"] = &store.RunMore{StartedBy: &started}
 	records["started-step"] = &store.StepMore{Started: &store.IndependentRun{Task: "t", Run: started}, Watch: &store.RunWatch{Run: started, Ended: watched}}

@@ -32,6 +32,10 @@ type Waits struct {
 	HeldTotal   uint64       `msg:"t,omitempty"` // signals ever held, which numbers them
 	WakeHandler bool         `msg:"u,omitempty"` // a signal was held since the handler was last woken
 
+	// Early lists the signal waits that were stored before the handler blocked. Their deadlines
+	// have not started. It requires level 10.
+	Early []RunID `msg:"ea,omitempty" json:",omitempty"`
+
 	// Inline is set before the handler's first inline step. If such a run is
 	// canceled, it stays live until its handler returns, because the handler
 	// may still declare the compensation for that step.
@@ -154,6 +158,11 @@ type WaitUpdate struct {
 	Cancel  []RunID `msg:"bc,omitempty" json:",omitempty"` // task steps whose branch was canceled
 	Hold    []RunID `msg:"bh,omitempty" json:",omitempty"` // children in Resume
 	Release []RunID `msg:"bs,omitempty" json:",omitempty"` // held steps
+
+	// Early adds new steps of the command to [Waits].Early. StartEarly removes steps from it, and
+	// starts their deadlines. Both require level 10.
+	Early      []RunID `msg:"ea,omitempty" json:",omitempty"`
+	StartEarly []RunID `msg:"es,omitempty" json:",omitempty"`
 
 	// A restarted child workflow sets InheritUnread with its first steps to request
 	// the signals that it had not read. The node supplies them in Unread of the same

@@ -1988,8 +1988,8 @@ func (z *WaitGuard) Msgsize() (s int) {
 func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(27)
-	var zb0001Mask uint32 /* 27 bits */
+	zb0001Len := uint32(29)
+	var zb0001Mask uint32 /* 29 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -2091,13 +2091,21 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x1000000
 	}
-	if z.InheritUnread == false {
+	if z.Early == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000
 	}
-	if z.Unread == nil {
+	if z.StartEarly == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000000
+	}
+	if z.InheritUnread == false {
+		zb0001Len--
+		zb0001Mask |= 0x8000000
+	}
+	if z.Unread == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -2398,18 +2406,42 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x2000000) == 0 { // if not omitted
+			// string "ea"
+			o = append(o, 0xa2, 0x65, 0x61)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Early)))
+			for za0011 := range z.Early {
+				o, err = z.Early[za0011].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Early", za0011)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
+			// string "es"
+			o = append(o, 0xa2, 0x65, 0x73)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.StartEarly)))
+			for za0012 := range z.StartEarly {
+				o, err = z.StartEarly[za0012].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "StartEarly", za0012)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
 			// string "q"
 			o = append(o, 0xa1, 0x71)
 			o = msgp.AppendBool(o, z.InheritUnread)
 		}
-		if (zb0001Mask & 0x4000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Unread)))
-			for za0011 := range z.Unread {
-				o, err = z.Unread[za0011].MarshalMsg(o)
+			for za0013 := range z.Unread {
+				o, err = z.Unread[za0013].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Unread", za0011)
+					err = msgp.WrapError(err, "Unread", za0013)
 					return
 				}
 			}
@@ -2913,6 +2945,44 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "ea":
+			var zb0017 uint32
+			zb0017, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Early")
+				return
+			}
+			if cap(z.Early) >= int(zb0017) {
+				z.Early = (z.Early)[:zb0017]
+			} else {
+				z.Early = make([]RunID, zb0017)
+			}
+			for za0011 := range z.Early {
+				bts, err = z.Early[za0011].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Early", za0011)
+					return
+				}
+			}
+		case "es":
+			var zb0018 uint32
+			zb0018, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "StartEarly")
+				return
+			}
+			if cap(z.StartEarly) >= int(zb0018) {
+				z.StartEarly = (z.StartEarly)[:zb0018]
+			} else {
+				z.StartEarly = make([]RunID, zb0018)
+			}
+			for za0012 := range z.StartEarly {
+				bts, err = z.StartEarly[za0012].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "StartEarly", za0012)
+					return
+				}
+			}
 		case "q":
 			z.InheritUnread, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -2920,21 +2990,21 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "u":
-			var zb0017 uint32
-			zb0017, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0019 uint32
+			zb0019, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Unread")
 				return
 			}
-			if cap(z.Unread) >= int(zb0017) {
-				z.Unread = (z.Unread)[:zb0017]
+			if cap(z.Unread) >= int(zb0019) {
+				z.Unread = (z.Unread)[:zb0019]
 			} else {
-				z.Unread = make([]Signal, zb0017)
+				z.Unread = make([]Signal, zb0019)
 			}
-			for za0011 := range z.Unread {
-				bts, err = z.Unread[za0011].UnmarshalMsg(bts)
+			for za0013 := range z.Unread {
+				bts, err = z.Unread[za0013].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Unread", za0011)
+					err = msgp.WrapError(err, "Unread", za0013)
 					return
 				}
 			}
@@ -3030,9 +3100,17 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	for za0010 := range z.Release {
 		s += z.Release[za0010].Msgsize()
 	}
+	s += 3 + msgp.ArrayHeaderSize
+	for za0011 := range z.Early {
+		s += z.Early[za0011].Msgsize()
+	}
+	s += 3 + msgp.ArrayHeaderSize
+	for za0012 := range z.StartEarly {
+		s += z.StartEarly[za0012].Msgsize()
+	}
 	s += 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
-	for za0011 := range z.Unread {
-		s += z.Unread[za0011].Msgsize()
+	for za0013 := range z.Unread {
+		s += z.Unread[za0013].Msgsize()
 	}
 	return
 }
@@ -3041,8 +3119,8 @@ func (z *WaitUpdate) Msgsize() (s int) {
 func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(24)
-	var zb0001Mask uint32 /* 24 bits */
+	zb0001Len := uint32(25)
+	var zb0001Mask uint32 /* 25 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -3088,57 +3166,61 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.Inline == false {
+	if z.Early == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Concurrent == false {
+	if z.Inline == false {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Order == nil {
+	if z.Concurrent == false {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Branches == nil {
+	if z.Order == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.UnorderedSteps == 0 {
+	if z.Branches == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.StartedOver == 0 {
+	if z.UnorderedSteps == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Misuse == nil {
+	if z.StartedOver == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Requests == nil {
+	if z.Misuse == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.SentKeys == nil {
+	if z.Requests == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.Origin.IsZero() {
+	if z.SentKeys == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.Next == nil {
+	if z.Origin.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.ContinuedAs.IsZero() {
+	if z.Next == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.LowestID.IsZero() {
+	if z.ContinuedAs.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x800000
+	}
+	if z.LowestID.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x1000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -3269,16 +3351,28 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.WakeHandler)
 		}
 		if (zb0001Mask & 0x800) == 0 { // if not omitted
+			// string "ea"
+			o = append(o, 0xa2, 0x65, 0x61)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Early)))
+			for za0009 := range z.Early {
+				o, err = z.Early[za0009].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Early", za0009)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "i"
 			o = append(o, 0xa1, 0x69)
 			o = msgp.AppendBool(o, z.Inline)
 		}
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "cg"
 			o = append(o, 0xa2, 0x63, 0x67)
 			o = msgp.AppendBool(o, z.Concurrent)
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "ro"
 			o = append(o, 0xa2, 0x72, 0x6f)
 			if z.Order == nil {
@@ -3291,7 +3385,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "br"
 			o = append(o, 0xa2, 0x62, 0x72)
 			if z.Branches == nil {
@@ -3304,17 +3398,17 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "us"
 			o = append(o, 0xa2, 0x75, 0x73)
 			o = msgp.AppendUint32(o, z.UnorderedSteps)
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "so"
 			o = append(o, 0xa2, 0x73, 0x6f)
 			o = msgp.AppendUint32(o, z.StartedOver)
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "mu"
 			o = append(o, 0xa2, 0x6d, 0x75)
 			if z.Misuse == nil {
@@ -3329,7 +3423,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendString(o, z.Misuse.Error)
 			}
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "uq"
 			o = append(o, 0xa2, 0x75, 0x71)
 			if z.Requests == nil {
@@ -3342,15 +3436,15 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "sk"
 			o = append(o, 0xa2, 0x73, 0x6b)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.SentKeys)))
-			for za0009 := range z.SentKeys {
-				o = msgp.AppendUint64(o, z.SentKeys[za0009])
+			for za0010 := range z.SentKeys {
+				o = msgp.AppendUint64(o, z.SentKeys[za0010])
 			}
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o, err = z.Origin.MarshalMsg(o)
@@ -3359,7 +3453,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			if z.Next == nil {
@@ -3372,7 +3466,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o, err = z.ContinuedAs.MarshalMsg(o)
@@ -3381,7 +3475,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
 			// string "lo"
 			o = append(o, 0xa2, 0x6c, 0x6f)
 			o, err = z.LowestID.MarshalMsg(o)
@@ -3617,6 +3711,25 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "WakeHandler")
 				return
 			}
+		case "ea":
+			var zb0011 uint32
+			zb0011, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Early")
+				return
+			}
+			if cap(z.Early) >= int(zb0011) {
+				z.Early = (z.Early)[:zb0011]
+			} else {
+				z.Early = make([]RunID, zb0011)
+			}
+			for za0009 := range z.Early {
+				bts, err = z.Early[za0009].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Early", za0009)
+					return
+				}
+			}
 		case "i":
 			z.Inline, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -3686,14 +3799,14 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Misuse == nil {
 					z.Misuse = new(Misuse)
 				}
-				var zb0011 uint32
-				zb0011, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0012 uint32
+				zb0012, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Misuse")
 					return
 				}
-				for zb0011 > 0 {
-					zb0011--
+				for zb0012 > 0 {
+					zb0012--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Misuse")
@@ -3739,21 +3852,21 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				}
 			}
 		case "sk":
-			var zb0012 uint32
-			zb0012, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0013 uint32
+			zb0013, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "SentKeys")
 				return
 			}
-			if cap(z.SentKeys) >= int(zb0012) {
-				z.SentKeys = (z.SentKeys)[:zb0012]
+			if cap(z.SentKeys) >= int(zb0013) {
+				z.SentKeys = (z.SentKeys)[:zb0013]
 			} else {
-				z.SentKeys = make([]uint64, zb0012)
+				z.SentKeys = make([]uint64, zb0013)
 			}
-			for za0009 := range z.SentKeys {
-				z.SentKeys[za0009], bts, err = msgp.ReadUint64Bytes(bts)
+			for za0010 := range z.SentKeys {
+				z.SentKeys[za0010], bts, err = msgp.ReadUint64Bytes(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "SentKeys", za0009)
+					err = msgp.WrapError(err, "SentKeys", za0010)
 					return
 				}
 			}
@@ -3826,7 +3939,11 @@ func (z *Waits) Msgsize() (s int) {
 	for za0008 := range z.Held {
 		s += 1 + 2 + msgp.Uint64Size + 2 + z.Held[za0008].Step.Msgsize() + 2 + msgp.Int64Size
 	}
-	s += 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3
+	s += 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 3 + msgp.ArrayHeaderSize
+	for za0009 := range z.Early {
+		s += z.Early[za0009].Msgsize()
+	}
+	s += 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3
 	if z.Order == nil {
 		s += msgp.NilSize
 	} else {

@@ -537,6 +537,10 @@ const BreakerMaxPause Gate = 10
 // Before, the records of an unfinished inline step looked like steps that a replay had skipped.
 const StepNesting Gate = 10
 
+// EarlyWaits lets Publish store a signal wait whose deadlines start only when its handler blocks.
+// Before, a wait with a deadline was not stored until then, and an answer to it was rejected.
+const EarlyWaits Gate = 10
+
 // TaskHistory records a task's first defaults and its last handler. Before, a task that a
 // release had dropped looked like one whose workers were scaled to zero.
 const TaskHistory Gate = 7

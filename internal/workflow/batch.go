@@ -26,6 +26,7 @@ type uncommittedStepBuffer struct {
 	resumeAfter []store.NewStep // dependencies of the resumed children
 
 	renewDeadline, keepDeadline []store.RunID // as in [store.WaitUpdate]
+	early, startEarly           []store.RunID // likewise; early lists only sent steps
 
 	branches       branchStepChanges
 	droppedCancels []store.RunID // see [StepTracker.cancelIfLastAttemptLocked]
@@ -78,7 +79,7 @@ func (b *uncommittedStepBuffer) addResume(child *store.Run, needs []store.RunID)
 // clearChanges forgets the changes to steps that exist.
 func (b *uncommittedStepBuffer) clearChanges() {
 	b.branches = branchStepChanges{}
-	b.resume, b.resumeAfter, b.renewDeadline, b.keepDeadline = nil, nil, nil, nil
+	b.resume, b.resumeAfter, b.renewDeadline, b.keepDeadline, b.startEarly = nil, nil, nil, nil, nil
 }
 
 func (b *uncommittedStepBuffer) full() bool {
@@ -100,7 +101,7 @@ func (b *uncommittedStepBuffer) find(id store.RunID) *store.NewStep {
 
 // hasRunnable reports whether any buffered step still has to execute, or to be stopped.
 func (b *uncommittedStepBuffer) hasRunnable() bool {
-	return len(b.resume) > 0 || b.branches.pending() || slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Kind != store.StepValue })
+	return len(b.resume)+len(b.startEarly) > 0 || b.branches.pending() || slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Kind != store.StepValue })
 }
 
 func (b *uncommittedStepBuffer) hasCleanup() bool {
@@ -110,7 +111,7 @@ func (b *uncommittedStepBuffer) hasCleanup() bool {
 // commit removes the first n steps from the buffer after they were committed.
 func (b *uncommittedStepBuffer) commit(n int) {
 	b.written += uint32(n)
-	b.steps, b.sent, b.size = b.steps[n:], 0, 0
+	b.steps, b.sent, b.size, b.early = b.steps[n:], 0, 0, nil
 	if len(b.steps) == 0 {
 		b.steps, b.specs, b.failedOn, b.failedOnHandler = nil, nil, nil, false
 		clear(b.index)

@@ -133,19 +133,24 @@ func (t *StepTracker) hasBufferedLocked() bool {
 	return t.hasBufferedStepsLocked() || t.batch.branches.pending() || t.batch.next != nil
 }
 
-// hasBufferedStepsLocked reports whether a step has yet to be added, resumed or withdrawn.
+// hasBufferedStepsLocked reports whether a step has yet to be added, started, resumed or withdrawn.
 func (t *StepTracker) hasBufferedStepsLocked() bool {
-	return len(t.batch.steps)+len(t.batch.resume) > 0 || t.signals.needsFlush()
+	return len(t.batch.steps)+len(t.batch.resume)+len(t.batch.startEarly) > 0 || t.signals.needsFlush()
 }
 
 // buildCommandLocked builds an AddSteps command from the buffered changes. The data it
 // references must not be modified while its log entry is in flight.
 func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, error) {
 	b := &t.batch
-	add := &store.AddSteps{Run: t.run.ID, Fence: t.attempt.Fence(), Before: b.written, Specs: b.specs, Steps: slices.Clip(b.steps)}
 	if b.sent > 0 {
-		add.Steps = slices.Clone(b.steps[:b.sent])
+		return t.buildCommandOfLocked(ctx, b, slices.Clone(b.steps[:b.sent]))
 	}
+	return t.buildCommandOfLocked(ctx, b, slices.Clip(b.steps))
+}
+
+// buildCommandOfLocked is buildCommandLocked for the given steps and the other changes in b.
+func (t *StepTracker) buildCommandOfLocked(ctx context.Context, b *uncommittedStepBuffer, steps []store.NewStep) (*store.AddSteps, error) {
+	add := &store.AddSteps{Run: t.run.ID, Fence: t.attempt.Fence(), Before: b.written, Specs: b.specs, Steps: steps}
 	add.LiftAttempts = len(add.Steps) > 0 && t.liftsLimitsLocked()
 	all, count := add.Steps, len(add.Steps)
 	if len(b.resumeAfter) > 0 { // resumed children may need the new steps
@@ -179,6 +184,7 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 	}
 	update := store.WaitUpdate{Handled: t.outcomes.newlyHandled(add), Causes: t.outcomes.causes, Next: b.next, ResumeAfter: all[count:]}
 	update.RenewDeadline, update.KeepDeadline = b.renewDeadline, b.keepDeadline
+	update.Early, update.StartEarly = b.early, b.startEarly
 	update.Cancel, update.Hold, update.Release = b.branches.cancel, b.branches.hold, b.branches.release
 	for _, id := range b.resume {
 		update.Resume = append(update.Resume, store.RunCommand{ID: id})
@@ -188,7 +194,7 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 	if first && err == nil {
 		update.InheritUnread, err = t.inheritance.hasUnreadSignals(ctx)
 	}
-	if first || len(update.Handled)+len(update.Withdraw)+len(update.Resume) > 0 || update.Next != nil || b.branches.pending() ||
+	if first || len(update.Handled)+len(update.Withdraw)+len(update.Resume)+len(update.Early)+len(update.StartEarly) > 0 || update.Next != nil || b.branches.pending() ||
 		!slices.Equal(update.Causes, t.outcomes.savedCauses) {
 		add.Waits = new(update)
 	}

@@ -86,7 +86,7 @@ func (t *StepTracker) resolveUnknownWriteLocked(ctx context.Context) error {
 	case err == nil:
 		b.commit(b.sent)
 	case errors.Is(err, store.ErrNotFound):
-		b.steps, b.sent = slices.Clone(b.steps), 0 // the log may still read the original
+		b.steps, b.sent, b.early = slices.Clone(b.steps), 0, nil // the log may still read the original
 	default:
 		return err
 	}

@@ -21,6 +21,7 @@ type queryableStatePublisher struct {
 	passed   uint32 // highest number of a step whose outcome the handler has received
 	caughtUp bool   // all further calls are new
 	newStep  bool   // the handler has declared a step that no earlier attempt had
+	named    bool   // a value has named a signal wait, which Publish may have stored in an earlier attempt
 	stored   []byte // the last value that this attempt wrote
 
 	pending  *store.Published // the latest call, if it may be a repetition
@@ -29,8 +30,9 @@ type queryableStatePublisher struct {
 }
 
 // Publish stores value as the workflow's state for clients to query, unless the call
-// repeats one that preceded the stored value.
-func (t *StepTracker) Publish(ctx context.Context, value []byte) error {
+// repeats one that preceded the stored value. It first stores the signal waits whose IDs are in
+// plain, which is value before the codec.
+func (t *StepTracker) Publish(ctx context.Context, value, plain []byte) error {
 	if err := t.RequireLevel2(ctx, "Publish"); err != nil {
 		return err
 	}
@@ -50,6 +52,12 @@ func (t *StepTracker) Publish(ctx context.Context, value []byte) error {
 			if inline && !p.caughtUp { // the rest of the replay is still older
 				next.Position.Calls = last.Calls
 			}
+		}
+
+		waits := t.signals.namedIn(plain, t.run.ID)
+		p.named = p.named || len(waits) > 0
+		if err := t.storeEarlyLocked(logCtx, waits); err != nil {
+			return err
 		}
 
 		switch same := p.calls == last.Calls; {
@@ -98,7 +106,10 @@ func (t *StepTracker) noteInlineLocked(record *store.Run) {
 // publishBeforeBlockingLocked makes the pending call due if the handler has left the path
 // of the earlier attempts.
 func (t *StepTracker) publishBeforeBlockingLocked() {
-	t.publisher.due = t.publisher.due || t.publisher.newStep
+	p := &t.publisher
+	// A wait that was stored early is not new, although no attempt may have blocked on it.
+	reachedEnd := p.named && !t.history.replaying() && !t.goroutines.concurrent.Load()
+	p.due = p.due || p.newStep || reachedEnd
 }
 
 // publishBeforeFailingLocked makes the pending call due if no attempt follows the one

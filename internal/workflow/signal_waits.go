@@ -57,6 +57,8 @@ type signalWaiterSet struct {
 	withdrawing []*signalWaiter    // to cancel with the next flush
 	rejecting   []store.Withdrawal // likewise, because their signals are undecodable
 	withdrawn   store.StepSet      // waits whose cancellation is stored
+
+	undeclared lazySet[store.RunID] // see withdrawUndeclared
 }
 
 func newSignalWaiterSet(stored *store.Waits) signalWaiterSet {
@@ -139,6 +141,14 @@ func (s *signalWaiterSet) withdrawUnused(keepOpen bool) {
 	s.withdrawAbandoned(func(*signalWaiter) bool { return true })
 	if !keepOpen {
 		s.withdrawing = slices.DeleteFunc(slices.Clone(s.all), func(w *signalWaiter) bool { return w.used })
+	}
+}
+
+// withdrawUndeclared withdraws a stored wait that this attempt does not have. It is idempotent.
+func (s *signalWaiterSet) withdrawUndeclared(id store.RunID) {
+	if !s.undeclared[id] {
+		s.undeclared.add(id)
+		s.withdrawing = append(s.withdrawing, &signalWaiter{id: id})
 	}
 }
 

@@ -58,6 +58,9 @@ func (t *StepTracker) declareWaitStepLocked(ctx context.Context, w *signalWaiter
 		return found.id, err
 	}
 	t.signals.bind(w, found.id)
+	if slices.Contains(t.run.Waits().Early, found.id) {
+		t.batch.startEarly = append(t.batch.startEarly, found.id)
+	}
 
 	if r := found.record; r != nil && t.signals.wasWithdrawn(r) {
 		var next []*store.Run

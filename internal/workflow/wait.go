@@ -241,6 +241,7 @@ func (t *StepTracker) firstFinishedLocked(ctx context.Context, ids []store.RunID
 		if first < 0 {
 			t.deferred.blocked = true
 			t.publishBeforeBlockingLocked()
+			t.withdrawLeftBehindLocked()
 			return -1, t.flushLocked(ctx)
 		}
 		if confirmed {

@@ -54,7 +54,23 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 			known = append(known, n.Run.ID)
 		}
 	}
+	if r != nil && a.Waits != nil && format.EarlyWaits.Open(s) {
+		updateEarlyWaits(r, a, g.index%2 == 0)
+	}
 	return store.Command{Kind: store.KindAddSteps, Steps: a}
+}
+
+// updateEarlyWaits makes a start the early waits of r, or else store its own waits early.
+func updateEarlyWaits(r *store.Run, a *store.AddSteps, start bool) {
+	if start {
+		a.Waits.StartEarly = r.Waits().Early
+		return
+	}
+	for i := range a.Steps {
+		if a.Steps[i].Step.Kind == store.StepSignal {
+			a.Waits.Early = append(a.Waits.Early, a.Steps[i].Run.ID)
+		}
+	}
 }
 
 func (g *Generator) newStep(run store.RunID, known []store.RunID) store.NewStep {

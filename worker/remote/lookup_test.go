@@ -3,6 +3,7 @@ package remote_test
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
@@ -33,6 +34,37 @@ func TestLookup_UsesCodecAndExistingPermissions(t *testing.T) {
 		}
 		return nil
 	}))
+}
+
+func TestPublish_StoresNamedWaitOfWorker(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
+		workerCfg, clientCfg := w.config("worker"), w.config("client")
+		workerCfg.Codec, clientCfg.Codec = reverseCodec{}, reverseCodec{} // the node cannot read the ID
+		decision, answered := scheduler.NewSignal[string]("decision"), make(chan struct{})
+		w.startWorker(workerCfg, scheduler.WithHandler(echo, func(ctx context.Context, _ string) (string, error) {
+			answer := decision.Receive(ctx, "answer", scheduler.ExpireAfter(time.Hour))
+			if err := scheduler.Publish(ctx, answer.ID()); err != nil {
+				return "", err
+			}
+			<-answered
+			return answer.Wait(ctx)
+		}))
+		c, ctx := w.clientWith(clientCfg), apitest.Context(t)
+		run, err := echo.Enqueue(ctx, c, "")
+		apitest.NoError(t, err)
+
+		for id, watchErr := range scheduler.Watch[scheduler.RunID](ctx, c, run.ID()) {
+			if err = watchErr; err == nil {
+				err = decision.Send(ctx, c, id, "yes")
+			}
+			break
+		}
+		close(answered)
+		apitest.NoError(t, err)
+		got, err := run.Wait(ctx)
+		apitest.NoError(t, err)
+		apitest.WantEqual(t, "result", got, "yes")
+	})
 }
 
 func TestUpdate_UsesExistingPermissions(t *testing.T) {
