@@ -187,8 +187,11 @@ func (q Queue) toStored(name string) (store.Queue, error) {
 	}, cmp.Or(err, keyErr, breakerErr, keyBreakerErr, routeErr)
 }
 
-// encodeQueue returns the JSON of the [Queue] that q was built from.
+// encodeQueue returns the JSON of the [Queue] or [Tenant] that q was built from.
 func encodeQueue(q store.Queue) ([]byte, error) {
+	if _, isTenant := q.OfTenant(); isTenant {
+		return json.Marshal(publicTenant(&q))
+	}
 	return json.Marshal(Queue{
 		Limit: int(q.Limit), KeyLimit: int(q.KeyLimit), Rate: publicRate(q.Rate), KeyRate: publicRate(q.KeyRate), MaxWaiting: int(q.MaxWaiting),
 		Breaker: publicBreaker(q.Breaker), Routing: Routing(q.Routing), StrictRate: q.StrictRate,

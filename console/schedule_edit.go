@@ -22,11 +22,17 @@ type scheduleWriteHTTPHandler struct {
 }
 
 func (in *upsertScheduleInput) target(*apiHandlers, *apiRequest) (Target, error) {
-	if err := cmp.Or(in.Body.resolveAlias("name", "task"), in.Body.resolveAlias("payload", "input")); err != nil {
+	if err := in.resolve(); err != nil {
 		return Target{}, err
 	}
-	in.id = cmp.Or(in.Body.text("id"), in.Body.text("task"))
 	return in.Body.targetAfter(&scheduler.Schedule{ID: in.id}), nil
+}
+
+// resolve replaces the aliases in the body, and sets the schedule's ID.
+func (in *upsertScheduleInput) resolve() error {
+	err := cmp.Or(in.Body.resolveAlias("name", "task"), in.Body.resolveAlias("payload", "input"))
+	in.id = cmp.Or(in.Body.text("id"), in.Body.text("task"))
+	return err
 }
 
 func (h *scheduleWriteHTTPHandler) upsert(q *apiRequest, in upsertScheduleInput) (Schedule, error) {

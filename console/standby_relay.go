@@ -28,8 +28,10 @@ var unrelayedRoutes = []string{
 	"DELETE calendars/{name}", // the takeover may need it
 }
 
+func (r *apiRoute) pattern() string { return r.method + " " + r.path }
+
 func (r *apiRoute) relayed() bool {
-	return r.action != Bulk && r.action != Backup && !slices.Contains(unrelayedRoutes, r.method+" "+r.path)
+	return r.action != Bulk && r.action != Backup && !slices.Contains(unrelayedRoutes, r.pattern())
 }
 
 // serveStandbys lets s execute relayed requests while it owns a data directory's socket.
@@ -73,11 +75,17 @@ func (rt *router) relay(q *apiRequest, owner node.StandbyLink) error {
 	}
 
 	r := &relayedRequest{rt: rt, q: q, owner: owner, body: body}
+	if _, ok := r.holdWhile(ctx, r.wouldBeReverted); !ok {
+		return deployProblem()
+	}
 	err = r.send(ctx)
 	if err == nil && r.rejectedWith(scheduler.ErrUnknownTask) {
 		if err = owner.IntroduceTasks(ctx); err == nil {
 			err = r.send(ctx)
 		}
+	}
+	if err == nil {
+		err = r.preserve(ctx)
 	}
 
 	switch {

@@ -77,19 +77,22 @@ func checkTenantVersion(q *apiRequest, t scheduler.Tenant) error {
 var errTenantScope = fmt.Errorf("%w: changing tenant limits requires access to all tenants and queues", errForbidden)
 
 func (h *tenantHTTPHandler) set(q *apiRequest, in tenantInput) (scheduler.TenantStats, error) {
-	return h.change(q, in.tenantPathParams, func(t *scheduler.Tenant) error {
-		*t = scheduler.Tenant{}
-		return mergeSettings(queuespec.Tenant, t, in.Body)
-	})
+	return h.change(q, in.tenantPathParams, in.Body.applyTo)
+}
+
+func (l tenantLimits) applyTo(t *scheduler.Tenant) error {
+	*t = scheduler.Tenant{}
+	return mergeSettings(queuespec.Tenant, t, l)
 }
 
 func (h *tenantHTTPHandler) update(q *apiRequest, in updateTenantInput) (scheduler.TenantStats, error) {
-	return h.change(q, in.tenantPathParams, func(t *scheduler.Tenant) error {
-		patch := in.Body
-		patch.MaxUses = completeQuota(patch.MaxUses, t.MaxUses)
-		patch.MaxUsesPerRun = completeQuota(patch.MaxUsesPerRun, t.MaxUsesPerRun)
-		return mergeSettings(queuespec.Tenant, t, patch)
-	})
+	return h.change(q, in.tenantPathParams, in.Body.applyTo)
+}
+
+func (p tenantLimitsPatch) applyTo(t *scheduler.Tenant) error {
+	p.MaxUses = completeQuota(p.MaxUses, t.MaxUses)
+	p.MaxUsesPerRun = completeQuota(p.MaxUsesPerRun, t.MaxUsesPerRun)
+	return mergeSettings(queuespec.Tenant, t, p)
 }
 
 // completeQuota adds the resources that a patch does not mention, and drops those that it

@@ -19,7 +19,10 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/internal/storebridge"
 )
+
+var _ = storebridge.Register(&storebridge.BoltLog[cluster.LogStore]{Open: Open})
 
 // Paths in the data directory of this bbolt log and of the default log, seglog.
 const (

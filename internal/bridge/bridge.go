@@ -63,7 +63,8 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	// OutlineSchedules yields the matches of a scheduler.ScheduleFilter, for counting.
 	OutlineSchedules func(ctx context.Context, s Scheduler, filter any) iter.Seq2[reconcile.Outline, error]
 
-	// EncodeQueue and DecodeQueue convert to and from the JSON of a scheduler.Queue.
+	// EncodeQueue and DecodeQueue convert to and from the JSON of a scheduler.Queue. The former
+	// also converts a tenant.
 	EncodeQueue func(store.Queue) ([]byte, error)
 	DecodeQueue func(name string, data []byte) (store.Queue, error)
 

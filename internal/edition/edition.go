@@ -75,6 +75,10 @@ const (
 	// under a concurrency limit. A batch releases its worker slot while it waits.
 	DetectedDeadlocks
 
+	// ViableStandby refuses to start a standby whose log store or schedule dependencies would
+	// fail its takeover.
+	ViableStandby
+
 	ruleCount
 )
 
@@ -99,6 +103,7 @@ var introduced = [ruleCount]Edition{
 	EnforcedMemoryLimit:       2027,
 	UnfinishedLines:           2027,
 	DetectedDeadlocks:         2027,
+	ViableStandby:             2027,
 }
 
 // An Edition is a frozen set of rules, named by a year.

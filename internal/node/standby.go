@@ -13,8 +13,10 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/health"
 	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/site/forward"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
@@ -33,6 +35,10 @@ type StandbyLink interface {
 	// [nodeerr.ErrNoOwner] without a response.
 	Attach(context.Context) error
 	Probe(context.Context) error
+
+	// CheckDependencies checks, after Attach, that the declared schedules close no cycle. It
+	// returns [nodeerr.ErrNoOwner] without a response.
+	CheckDependencies(context.Context) error
 
 	// Relay passes an HTTP request to the owner's [Node.StandbyAPI], once. It returns
 	// [forward.ErrOffline] if the response is incomplete, and [forward.ErrDenied] if the
@@ -208,7 +214,7 @@ func (n *Node) openOrAttach(ctx context.Context) error {
 			return err
 		}
 
-		err = n.standby.link.Attach(ctx)
+		err = n.attach(ctx)
 		if err == nil {
 			return errAttached
 		}
@@ -226,6 +232,32 @@ func (n *Node) openOrAttach(ctx context.Context) error {
 	}
 }
 
+// attach checks that the owner responds and that this node could take over. Without an edition,
+// the results of [Node.findObstacle] only keep the standby from being ready: a process that
+// makes a few calls and exits never needs to take over.
+func (n *Node) attach(ctx context.Context) error {
+	if err := n.standby.link.Attach(ctx); err != nil {
+		return err
+	}
+	obstacle := n.findObstacle(ctx)
+	if obstacle != nil {
+		if errors.Is(obstacle, nodeerr.ErrNoOwner) || n.cfg.Edition.Has(edition.ViableStandby) {
+			return obstacle
+		}
+		n.log.Error("this standby could not take over the data directory; do not stop its owner", keyError, obstacle)
+	}
+	n.standby.lastProbe.Store(&ownerProbe{time.Now(), obstacle})
+	return nil
+}
+
+// findObstacle returns a reason, beyond those of [StandbyLink].Attach, why the takeover would fail.
+func (n *Node) findObstacle(ctx context.Context) error {
+	if err := storageops.CheckLogStore(n.cfg.Dir, n.cfg.OpenLog); err != nil {
+		return err
+	}
+	return n.standby.link.CheckDependencies(ctx)
+}
+
 // standBy makes an attached node usable, and continues its startup in the background.
 func (n *Node) standBy(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
@@ -236,7 +268,6 @@ func (n *Node) standBy(ctx context.Context) error {
 	}
 
 	n.log.Info("scheduler standing by; forwarding calls to the owner of the data directory")
-	n.standby.lastProbe.Store(&ownerProbe{at: time.Now()})
 	n.standby.attached.Store(true)
 	close(n.standby.usable)
 	n.background.start(ctx)
@@ -270,7 +301,11 @@ func (n *Node) probeOwner(ctx context.Context) {
 		if last == nil {
 			return
 		}
-		if err := n.standby.link.Probe(ctx); !errors.Is(err, nodeerr.ErrNoOwner) {
+		err := n.standby.link.Probe(ctx)
+		if err == nil && last.obstacle != nil { // an operator may have removed it
+			err = n.findObstacle(ctx)
+		}
+		if !errors.Is(err, nodeerr.ErrNoOwner) {
 			n.standby.lastProbe.CompareAndSwap(last, &ownerProbe{time.Now(), err})
 		}
 	}

@@ -5,10 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/escapement-go/scheduler"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/store"
 )
+
+// dependencyCheckTimeout ends the retries of reads from an owner that has exited.
+const dependencyCheckTimeout = 5 * time.Second
 
 // Probe checks that the owner responds, and that this process can open its data.
 func (f *Forwarder) Probe(ctx context.Context) error {
@@ -37,7 +42,7 @@ func (f *Forwarder) Attach(ctx context.Context) error {
 		return err
 	}
 
-	f.schedules = f.reconciler.AllDeclared(ctx)
+	f.takeover = f.reconciler.Takeover(ctx)
 
 	var readErr error
 	hasTask := func(name string) bool {
@@ -54,6 +59,24 @@ func (f *Forwarder) Attach(ctx context.Context) error {
 	}
 	err := f.reconciler.CheckStart(ctx, hasTask, calendar)
 	return cmp.Or(readErr, err)
+}
+
+// CheckDependencies implements [node.StandbyLink].
+func (f *Forwarder) CheckDependencies(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, dependencyCheckTimeout)
+	defer cancel()
+
+	var readErr error
+	err := f.takeover.CheckDependencies(func(id string) (stored *store.Schedule) {
+		if readErr == nil {
+			stored, readErr = f.storedSchedule(ctx, id)
+		}
+		return stored
+	})
+	if readErr != nil {
+		return fmt.Errorf("%w: %v", nodeerr.ErrNoOwner, readErr)
+	}
+	return err
 }
 
 // checkTenants checks that each declared tenant can inherit the settings that it names.

@@ -59,9 +59,9 @@ type Forwarder struct {
 	introduced sync.Map // of declaration
 
 	// What the standby declares.
-	cfg       *node.Config
-	limits    map[string]store.Queue                   // queues and tenants, by stored name
-	schedules map[string]*reconcile.ScheduleDefinition // by ID; set by Attach
+	cfg      *node.Config
+	limits   map[string]store.Queue // queues and tenants, by stored name
+	takeover *reconcile.Takeover    // set by Attach
 }
 
 // NewForwarder returns the forwarder of s, whose declarations must be complete.

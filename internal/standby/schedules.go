@@ -3,7 +3,6 @@ package standby
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/escapement-go/scheduler"
@@ -17,7 +16,7 @@ import (
 func (f *Forwarder) Apply(ctx context.Context, action reconcile.Action, edits []reconcile.Edit) ([]reconcile.EditResult, error) {
 	for i := range edits {
 		e := &edits[i]
-		if e.Invalid == nil && f.schedules[e.ID] != nil {
+		if e.Invalid == nil && f.takeover.Schedules[e.ID] != nil {
 			e.Invalid = reconcile.ErrDeclared
 		}
 		if e.Invalid != nil || e.Definition == nil {
@@ -58,18 +57,18 @@ func (f *Forwarder) originOf(d *reconcile.ScheduleDefinition) *runspec.Origin {
 // redefines it also waits if the takeover may change or prune it, and any other call if
 // the takeover will pause or resume it. Otherwise the call would fail or be undone.
 func (f *Forwarder) awaitDeclaration(ctx context.Context, id string, redefines bool) error {
-	d := f.schedules[id]
+	d := f.takeover.Schedules[id]
 	if d == nil && !redefines {
 		return nil
 	}
-	page, _, err := f.Read(ctx, reconcile.Selection{ID: id, Limit: 1})
-	if err != nil && !errors.Is(err, store.ErrNotFound) {
+	stored, err := f.storedSchedule(ctx, id)
+	if err != nil {
 		return err
 	}
 
-	creates := len(page) == 0 && d != nil
-	overwrites := len(page) > 0 && redefines && f.reconciler.MayChange(d, page[0].Record)
-	pauses := len(page) > 0 && !redefines && f.reconciler.Declared().ChangesPause(page[0].Record, &d.Schedule)
+	creates := stored == nil && d != nil
+	overwrites := stored != nil && redefines && f.reconciler.MayChange(d, stored)
+	pauses := stored != nil && !redefines && f.reconciler.Declared().ChangesPause(stored, &d.Schedule)
 	if creates || overwrites || pauses {
 		return f.node.AwaitTakeover(ctx)
 	}
@@ -118,7 +117,7 @@ func (s server) defineSchedule(ctx context.Context, q *defineSchedule) error {
 func (f *Forwarder) ChangeSchedule(ctx context.Context, action reconcile.Action, id string, run scheduler.RunID, operation *scheduler.RunID) error {
 	q := request{ChangeSchedule: &changeSchedule{action, id, run, operation}}
 	if action == reconcile.Delete {
-		if f.schedules[id] != nil { // the takeover could create it again
+		if f.takeover.Schedules[id] != nil { // the takeover could create it again
 			if err := f.node.AwaitTakeover(ctx); err != nil {
 				return err
 			}
@@ -128,6 +127,15 @@ func (f *Forwarder) ChangeSchedule(ctx context.Context, action reconcile.Action,
 
 	if err := f.awaitDeclaration(ctx, id, false); err != nil {
 		return err
+	}
+	if kind, ok := action.EditKind(); ok { // it may create the difference that the takeover removes
+		reverted, err := f.RevertsSchedules(ctx, reconcile.PlannedEdit{Kind: kind, ID: id})
+		if reverted {
+			err = f.node.AwaitTakeover(ctx)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return f.write(ctx, q)
 }

@@ -90,7 +90,7 @@ func (f *Forwarder) Call(ctx context.Context, c store.Command) error {
 }
 
 func (f *Forwarder) declaresOrUses(calendar string) bool {
-	for _, d := range f.schedules {
+	for _, d := range f.takeover.Schedules {
 		if slices.ContainsFunc(d.Schedule.Trigger.Except, func(x store.Exclusion) bool { return x.Calendar == calendar }) {
 			return true
 		}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/standby/socket"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
@@ -117,6 +118,11 @@ func (m *relayedMethod) relayCall(ctx context.Context, link *standbyLink, req an
 	if err := m.svc.authenticate(ctx); err != nil {
 		return nil, err
 	}
+	if edit, ok := req.(*pb.EditSchedulesRequest); ok {
+		if err := link.checkOutlastsTakeover(ctx, edit); err != nil {
+			return nil, statusOf(err)
+		}
+	}
 	res := m.response.New().Interface()
 	err := link.relayConn.Invoke(withClientHeaders(ctx), m.path, req, res)
 	if errors.Is(errorOf(err), scheduler.ErrUnknownTask) {
@@ -129,6 +135,28 @@ func (m *relayedMethod) relayCall(ctx context.Context, link *standbyLink, req an
 		return nil, relayedStatus(err)
 	}
 	return res, nil
+}
+
+// checkOutlastsTakeover makes the client retry a request whose edits the takeover would undo.
+func (l *standbyLink) checkOutlastsTakeover(ctx context.Context, q *pb.EditSchedulesRequest) error {
+	kind, ok := reconcile.Action(q.Action).EditKind()
+	if !ok {
+		return nil
+	}
+	var edits []reconcile.PlannedEdit
+	for _, e := range q.Edits {
+		if edit := readEdit(e); edit.Invalid == nil {
+			edits = append(edits, reconcile.PlannedEdit{Kind: kind, ID: edit.ID, Fields: edit.Fields, Definition: edit.Definition})
+		}
+	}
+
+	switch reverted, err := l.RevertsSchedules(ctx, edits...); {
+	case err != nil:
+		return fmt.Errorf("%w: %v", scheduler.ErrNoLeader, err)
+	case reverted:
+		return fmt.Errorf("%w: a deploy is under way, and its declarations would undo the change", scheduler.ErrNoLeader)
+	}
+	return nil
 }
 
 func (m *relayedMethod) streamHandler(local grpc.StreamHandler) grpc.StreamHandler {

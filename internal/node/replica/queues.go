@@ -80,8 +80,14 @@ func replacesEdit(stored, declared *store.Queue) bool {
 	current, next := stored.SettingsHash(), declared.SettingsHash()
 	unset := store.NewQueue(stored.Name)
 	edited := current != cmp.Or(stored.Declared, unset.SettingsHash())
-	ignored := next == stored.Declared || stored.App == declared.App && declared.Gen < stored.Gen
-	return edited && !ignored && next != current
+	return edited && DeclarationApplies(stored, declared) && next != current
+}
+
+// DeclarationApplies reports whether a declaration replaces the stored settings, as it does if it
+// has changed and is not of an older generation.
+func DeclarationApplies(stored, declared *store.Queue) bool {
+	older := stored.App == declared.App && declared.Gen < stored.Gen
+	return declared.SettingsHash() != stored.Declared && !older
 }
 
 // UpdateQueue replaces the settings of a queue or tenant with the result of change by

@@ -26,11 +26,11 @@ func (r *Reconciler) CheckStart(ctx context.Context, hasTask func(string) bool, 
 	cfg := r.Declared()
 	defs := cfg.Schedules
 	if cfg.StrictFiles { // otherwise Start only reports their errors
-		inFiles, err := cfg.readDefinitions(ctx)
+		files, err := cfg.readAllFiles(ctx)
 		if err != nil {
 			return fmt.Errorf("schedule files rejected: %w", err)
 		}
-		defs = slices.Concat(defs, inFiles)
+		defs = slices.Concat(defs, files.Definitions)
 	}
 	cfg.HasTask = func(task string) bool { return cfg.Authoritative || r.cfg.HasTask(task) || hasTask(task) }
 
@@ -61,30 +61,16 @@ func (r *Reconciler) checkTriggerCompiles(sc *store.Schedule, calendar func(stri
 	return CheckFires(rule, &sc.Trigger)
 }
 
-// readDefinitions returns the schedules in c's files and sources.
-func (c *Config) readDefinitions(ctx context.Context) ([]*ScheduleDefinition, error) {
+// readAllFiles returns what c's files and sources declare.
+func (c *Config) readAllFiles(ctx context.Context) (*DeclaredSchedules, error) {
 	if c.File == "" && len(c.Sources) == 0 {
-		return nil, nil
+		return new(DeclaredSchedules), nil
 	}
 	sources := newCachedSources(c.Sources)
 	if err := refreshSources(ctx, sources); err != nil {
 		return nil, err
 	}
-	files, err := c.ReadFiles(c.File, sources...)
-	if err != nil {
-		return nil, err
-	}
-	return files.Definitions, nil
-}
-
-// AllDeclared returns the schedules that are declared in code or in valid files, by ID.
-func (r *Reconciler) AllDeclared(ctx context.Context) map[string]*ScheduleDefinition {
-	inFiles, _ := r.Declared().readDefinitions(ctx) // Start applies nothing of invalid files
-	all := make(map[string]*ScheduleDefinition)
-	for _, d := range slices.Concat(inFiles, r.cfg.Schedules) {
-		all[d.Schedule.ID] = d
-	}
-	return all
+	return c.ReadFiles(c.File, sources...)
 }
 
 // MayPruneQueue reports whether Start may remove the settings of a queue or tenant.

@@ -183,7 +183,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/telemetry", May: []string{"store"}},
 
 		// Optional packages, never linked by the root.
-		{Path: "cluster/boltlog", May: []string{"cluster"}},
+		{Path: "cluster/boltlog", May: []string{"cluster", "internal/storebridge"}},
 		{Path: "internal/standby", May: []string{
 			".", "cluster", "store", "internal/bridge", "internal/node/...", "internal/runspec", "internal/schedule/reconcile", "internal/telemetry",
 		}},
