@@ -129,6 +129,8 @@ func (s *Scheduler) LintSchedules(ctx context.Context, ids ...string) (found []F
 	return lintPlan(ctx, s, p, started, ids...)
 }
 
+const previewedTicks = 12 // see [Schedule].Upcoming
+
 // PreviewSchedule is a dry run of [Scheduler.DefineSchedule]. It returns the resulting
 // schedule, without a version, and its [Scheduler.Lint] findings. Errors are as for
 // DefineSchedule, except that reasons to reject the schedule as a whole, such as an
@@ -167,6 +169,7 @@ func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int,
 	wall, elapsed := componentsOf(s).node.Replica.Now()
 	for planned := range p.Schedules(ctx, id) {
 		sc = publicSchedule(s, planned.Schedule, wall, elapsed)
+		sc.Upcoming = planned.NextTicks(wall, previewedTicks)
 		for _, w := range componentsOf(s).reconciler.PreviewTicks(current, planned.Schedule) {
 			all = append(all, Finding{Schedule: id, Finding: cron.Finding{Severity: Warning, Rule: cron.Rule(w.Kind), Text: w.Text}})
 		}

@@ -383,6 +383,11 @@ type Schedule struct {
 	Created time.Time `json:"created,omitzero"`
 	Changed time.Time `json:"changed,omitzero"`
 
+	// Upcoming is set only by [Scheduler.PreviewSchedule]. It holds up to twelve ticks, which
+	// begin with Next or, for a paused schedule, with the first in the future. Unlike
+	// [Trigger.Next], it accounts for named calendars, [MaxRuns] and a period that has had its tick.
+	Upcoming []time.Time `json:"-"`
+
 	// Declared reports whether the schedule comes from an option or file. A changed
 	// declaration overwrites runtime edits.
 	Declared bool `json:"declared,omitzero"`

@@ -146,10 +146,20 @@ type Gate struct {
 	Reason string    `json:"reason,omitzero"` // why the gate is closed
 	Until  time.Time `json:"until,omitzero"`  // when it opens, if that depends only on time
 
-	// The remaining fields are set for a closed concurrency gate.
+	// These are set for a closed concurrency gate.
 	Have int   `json:"have,omitzero"` // current concurrency
 	Most int   `json:"most,omitzero"` // the limit
 	By   RunID `json:"by,omitzero"`   // for a key limit, the most recently started run; for order, the run that blocks the key; or a canceled run whose handler is in the way
+
+	// Provisional is set for the gate "debounce", which replaces "due" while further calls
+	// can postpone the run. Latest is then the most that calls like the last one can make
+	// Until. It is zero if they set no maximum, or were made before format level 10.
+	Provisional bool      `json:"provisional,omitzero"`
+	Latest      time.Time `json:"latest,omitzero"`
+
+	// RetryAfter is set for the gate "due" if Until comes from [RetryAfter] or a server's
+	// Retry-After header, which [Backoff].Max does not limit.
+	RetryAfter bool `json:"retry_after,omitzero"`
 }
 
 // Explain reports why a run has not started, its progress, or how it finished. For
@@ -173,9 +183,12 @@ func (s *Scheduler) Explain(ctx context.Context, id RunID) (e Explanation, err e
 
 	wall, elapsed := componentsOf(s).node.Replica.Now()
 	for _, g := range why.Gates {
-		gate := Gate{Name: g.Name, Open: g.Open, Reason: g.Reason, Have: g.Have, Most: g.Most, By: RunID(g.By)}
+		gate := Gate{Name: g.Name, Open: g.Open, Reason: g.Reason, Have: g.Have, Most: g.Most, By: RunID(g.By), Provisional: g.Provisional, RetryAfter: g.RetryAfter}
 		if g.Until != 0 {
 			gate.Until = timeOnClock(why.Run.Clock, g.Until, wall, elapsed)
+		}
+		if g.Latest != 0 {
+			gate.Latest = timeOnClock(why.Run.Clock, g.Latest, wall, elapsed)
 		}
 		e.Gates = append(e.Gates, gate)
 	}

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/runchange"
 )
 
 // aiAdvisorProxy applies the console's access control to [Config.Advisor]. The
@@ -159,11 +160,23 @@ func (p *aiAdvisorProxy) authorizeProposal(q *apiRequest) error {
 		if err == nil {
 			err = q.authorize(action, runTarget(&run))
 		}
+		if err == nil && act.Options != nil {
+			err = p.authorizeOptions(q, id, act.Options)
+		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// authorizeOptions returns an error unless the user may give a run the options in JSON.
+func (p *aiAdvisorProxy) authorizeOptions(q *apiRequest, id scheduler.RunID, options json.RawMessage) error {
+	preview, err := previewRunChange(q, p.sched, id, options, p.admission.config)
+	if preview.refusal == runchange.NotAllowed {
+		return fmt.Errorf("%w: you may not give run %v these options", errForbidden, id)
+	}
+	return err
 }
 
 // A proposedFilter selects the schedules that a proposal pauses or resumes. It omits the

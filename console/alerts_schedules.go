@@ -61,7 +61,7 @@ func (h *overviewHTTPHandler) loadSchedules(q *apiRequest, in *alertRuleInput) e
 		if err != nil {
 			return err
 		}
-		if !r.Attention().Has(s.Task, s.ID) && len(upcomingTicks(&s, 2)) == 2 {
+		if !r.Attention().Has(s.Task, s.ID) && len(upcomingTicks(h.sched, &s, 2)) == 2 {
 			continue // its trigger works
 		}
 		row, err := h.schedules.summarize(q, s, failing.RecentTicks, 0)

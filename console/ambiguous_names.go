@@ -66,15 +66,8 @@ func (n *nameFinder) inUse(param, name string) (bool, error) {
 		return true, nil
 	}
 
-	var f runsFilter
-	switch param {
-	case "tenant":
-		f.Tenant = []string{name}
-	case "task":
-		f.Task = []string{name}
-	case "queue":
-		f.Queue = []string{name}
-	case "worker":
+	f := filterByName(param, name)
+	if param == "worker" {
 		f = n.runs
 		f.Worker, f.Text = []string{name}, ""
 	}
@@ -115,6 +108,8 @@ func isRegistered(sched *scheduler.Scheduler, param, name string) (found bool) {
 			found = st.Queue(name).Known
 		case "task":
 			found = st.KnownTask(name)
+		case "schedule":
+			found = st.Schedule(name) != nil
 		}
 	})
 	return found

@@ -33,7 +33,10 @@ type Queue struct {
 	// from that time, until one succeeds.
 	HeldUntil time.Time `json:"held_until,omitzero"`
 
+	BlockedKeys int `json:"blocked_keys,omitempty"` // keys of an ordered queue whose runs wait behind a failing run
+
 	// These are set only when one queue is read.
+	Blocked        []blockedKey `json:"blocked,omitempty"`         // up to 100 of blocked_keys, the oldest failing run first
 	Drain          *Drain       `json:"drain,omitempty"`           // set if runs are ready
 	Tripped        []TrippedKey `json:"tripped,omitempty"`         // the first 100 keys whose circuit breaker has tripped
 	TrippedOmitted int          `json:"tripped_omitted,omitempty"` // the number of other such keys
@@ -222,4 +225,19 @@ type TrippedKey struct {
 	HeldUntil time.Time `json:"held_until,omitzero"` // as for a queue; failed and attempts then count the refusals
 
 	overdue bool // see [store.Shut]
+}
+
+// A blockedKey is a key of an ordered queue whose runs wait behind one that is being retried, or
+// is paused on failure.
+type blockedKey struct {
+	Key     string          `json:"key"`
+	Tenant  string          `json:"tenant,omitempty"`
+	Run     scheduler.RunID `json:"run"` // the failing run; canceling it releases the key
+	Task    string          `json:"task"`
+	Waiting int             `json:"waiting"` // runs behind it
+
+	Step     string    `json:"step,omitempty"` // if a step of the run is failing; the remaining fields then describe that
+	Failures int       `json:"failures,omitempty"`
+	Error    string    `json:"error,omitempty"`   // the first line of the last error
+	RetryAt  time.Time `json:"retry_at,omitzero"` // unless it is running or paused
 }

@@ -53,6 +53,8 @@ type RunPage struct {
 	Next     string    `json:"next,omitempty"`    // cursor for the next page; omitted on the last
 	Total    *int      `json:"total,omitempty"`   // number of matches; omitted if too slow to count
 	Searched time.Time `json:"searched,omitzero"` // how far back a timed-out search got; continue with "next"
+
+	Warnings []Warning `json:"warnings,omitempty"` // on the first page, the filter's unknown names: unknown_worker, unknown_task, unknown_queue, unknown_tenant or unknown_schedule
 }
 
 // Runs is an unpaginated list of runs.

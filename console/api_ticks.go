@@ -82,7 +82,7 @@ type triggerPreviewRequest struct {
 	From time.Time `json:"from,omitzero"`   // start of the preview; default: now
 	N    int       `json:"ticks,omitempty"` // number of ticks; default 5, at most 100
 
-	Schedule string `json:"schedule,omitempty"` // with cron and once_per: begin with the tick that this schedule would have after the edit
+	Schedule string `json:"schedule,omitempty"` // list the ticks that this schedule would have after the edit; from overrides it, except with cron and once_per
 }
 
 // triggerFields holds the timing fields of a schedule file.
@@ -98,7 +98,7 @@ type triggerFields struct {
 	Jitter  string      `json:"jitter,omitempty"`
 	Start   time.Time   `json:"start,omitzero"`
 	End     time.Time   `json:"end,omitzero"`
-	OncePer string      `json:"once_per,omitempty"` // day, week or month
+	OncePer *string     `json:"once_per,omitempty"` // day, week or month; with schedule, "" removes its period
 }
 
 // A TriggerPreview holds a trigger's description and next ticks, or its validation error.

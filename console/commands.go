@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/escapement-go/scheduler"
@@ -40,7 +41,15 @@ func (h *runHTTPHandler) taskCommand(q *apiRequest, in taskPathParams) (taskComm
 		return taskCommand{report.CommandLine, report.Description}, nil
 	}
 
-	f := scheduler.RunFilter{Tasks: []string{in.Name}, States: []scheduler.RunState{scheduler.Running, scheduler.Succeeded, scheduler.Failed}, Limit: 1}
+	c, err := h.commandOfRecentRun(q, in.Name)
+	if d := internals.Node(h.sched).Replica.TaskDefaults(in.Name); d != nil && d.Command != nil {
+		c.Description = cmp.Or(d.Command.Description, c.Description) // it is newer, and needs no run
+	}
+	return c, err
+}
+
+func (h *runHTTPHandler) commandOfRecentRun(q *apiRequest, task string) (taskCommand, error) {
+	f := scheduler.RunFilter{Tasks: []string{task}, States: []scheduler.RunState{scheduler.Running, scheduler.Succeeded, scheduler.Failed}, Limit: 1}
 	for r, err := range h.sched.Runs(q.ctx(), f) {
 		if err != nil || q.authorize(ReadInput, runTarget(&r)) != nil {
 			return taskCommand{}, err

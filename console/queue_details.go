@@ -2,12 +2,15 @@ package console
 
 import (
 	"cmp"
+	"errors"
 	"iter"
 	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/storebridge"
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -22,10 +25,53 @@ func (h *queueHTTPHandler) describe(q *apiRequest, in queuePathParams) (Queue, e
 	tripped := h.trippedKeys(q.scope, in.Name)
 	queue.Tripped = tripped[:min(len(tripped), maxTrippedKeys)]
 	queue.TrippedOmitted = len(tripped) - len(queue.Tripped)
+	if queue.Blocked, queue.BlockedKeys, err = h.blockedKeys(q, in.Name); err != nil {
+		return queue, err
+	}
 	if queue.Ready > 0 {
 		queue.Drain, err = h.estimateDrain(q, &queue)
 	}
 	return queue, err
+}
+
+// findBlockedKeys returns up to limit of a queue's blocked keys in scope, and the number of all.
+func findBlockedKeys(sched *scheduler.Scheduler, scope Scope, queue string, limit int) (oldest []storebridge.BlockedKey, total int) {
+	internals.Node(sched).Replica.View(func(st *store.State) {
+		oldest, total = storeops.Table.EndlessRetries(st).BlockedKeys(queue, scope.Tenants, limit)
+	})
+	return oldest, total
+}
+
+// blockedKeys describes a queue's first blocked keys in scope, and returns the number of all.
+func (h *queueHTTPHandler) blockedKeys(q *apiRequest, queue string) (list []blockedKey, total int, _ error) {
+	const maxBlockedKeys = 100
+	runs := internals.Node(h.sched).Runs
+	oldest, total := findBlockedKeys(h.sched, q.scope, queue, maxBlockedKeys)
+	for _, k := range oldest {
+		holder := runs.InMemory(k.Holder)
+		failing, err := runs.Find(k.Failing)
+		if holder == nil || errors.Is(err, store.ErrNotFound) { // it has ended since
+			total--
+			continue
+		}
+		if err != nil {
+			return nil, 0, internals.Error(err, "read the blocked keys of queue %q", queue)
+		}
+
+		row := blockedKey{Key: k.Key, Tenant: k.Tenant, Run: k.Holder, Task: holder.Spec.Task, Waiting: k.Waiting}
+		if q.scope.contains(failing.Spec.Tenant, failing.Spec.Queue) { // a step may have others
+			r := q.runSummary(internals.Run(h.sched, failing))
+			row.Failures, row.Error = r.Failures, r.Error
+			if k.Failing != k.Holder {
+				row.Step = r.Step
+			}
+			if r.Retrying && !r.Paused && r.PausedUntil.IsZero() {
+				row.RetryAt = r.Due
+			}
+		}
+		list = append(list, row)
+	}
+	return list, total, nil
 }
 
 // trippedKeys returns a queue's suspended keys in scope, by tenant and key.

@@ -230,6 +230,9 @@ func (r *queueReader) row(stats scheduler.QueueStats, backlog dispatch.QueueBack
 		stopped, keys := failing.Breakers(state, stored)
 		row.HeldUntil, row.failing, row.failingKeys = holdEnd(r.h.sched, stored.Shut), stopped, keys > 0
 	}
+	if stats.Ordered {
+		_, row.BlockedKeys = findBlockedKeys(r.h.sched, r.q.scope, stats.Name, 0)
+	}
 	if len(r.q.scope.Tenants) > 0 {
 		row.Waiting, row.Leased = counts.waiting(), int(counts.leased)
 		row.Active, row.TrippedKeys = 0, 0 // they include other tenants

@@ -14,6 +14,8 @@ const maxPlannedSteps = 2000
 type retryPlanInput struct {
 	runPathParams
 	Steps []string `query:"steps"` // step IDs, to get the plan of retry-steps instead of retry
+
+	Options string `query:"options"` // in JSON, as in the body of runs/{id}/change, to preview that change before the retry
 }
 
 // A retryPlan describes what a retry would do with each step of a workflow.
@@ -24,6 +26,11 @@ type retryPlan struct {
 	NeedsConfirmation bool                    `json:"needs_confirmation,omitempty"` // it would repeat a step that succeeded, or continue after one that ran because of the failure
 	Steps             []scheduler.PlannedStep `json:"steps"`                        // up to 2,000, in order of declaration; a child workflow precedes its steps
 	Omitted           int                     `json:"omitted,omitempty"`            // steps that the caller may not see or that exceed the limit; kept steps are omitted first
+
+	Differences   []string         `json:"differences,omitempty"`    // with options: the old and new values, such as "timeout: 1s -> 5m0s"
+	ChangeRefusal string           `json:"change_refusal,omitempty"` // with options: why the change would be refused, such as "running"
+	Warnings      []Warning        `json:"warnings,omitempty"`       // with options: about the change
+	Outdated      *outdatedOptions `json:"outdated,omitempty"`       // options because of which the run failed, and that the retry would keep
 }
 
 func (h *runHTTPHandler) planRetry(q *apiRequest, in retryPlanInput) (retryPlan, error) {
@@ -42,10 +49,30 @@ func (h *runHTTPHandler) planRetry(q *apiRequest, in retryPlanInput) (retryPlan,
 	}
 
 	shown, err := h.visibleSteps(q, mostImportantSteps(plan.Steps, maxPlannedSteps))
-	return retryPlan{
+	if err != nil {
+		return retryPlan{}, err
+	}
+	out := retryPlan{
 		Run: in.ID, Strict: plan.Strict, Refusal: maskText(plan.Refusal), NeedsConfirmation: plan.NeedsConfirmation(),
 		Steps: shown, Omitted: len(plan.Steps) - len(shown),
-	}, err
+	}
+
+	var change runChangePreview
+	if in.Options != "" {
+		if change, err = previewRunChange(q, h.sched, in.ID, []byte(in.Options), nil); err != nil {
+			return retryPlan{}, err
+		}
+		out.Differences, out.ChangeRefusal, out.Warnings = change.differences, string(change.refusal), change.warnings
+	}
+	if o := findOutdated(q.ctx(), h.sched, q.scope, in.ID, ""); o != nil {
+		if o.Run.ID == store.RunID(in.ID) { // a change leaves the steps as they are
+			o.Names = slices.DeleteFunc(o.Names, func(name string) bool { return slices.Contains(change.options, name) })
+		}
+		if len(o.Names) > 0 {
+			out.Outdated = new(describeOutdated(o, o.ForRun()))
+		}
+	}
+	return out, nil
 }
 
 // visibleSteps returns the steps whose tenant and queue are in the caller's scope.

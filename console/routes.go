@@ -127,7 +127,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET workflows/{name}/runs/{id}", Read, "Get a workflow run with the layout of its steps.", h.workflows.get),
 
 		newRoute("GET queues", Read, "List queues and tenants with their limits and backlog.", h.queues.list),
-		newRoute("GET queues/{name}", Read, "Get a queue, with its tripped keys and when its backlog will clear.", h.queues.describe),
+		newRoute("GET queues/{name}", Read, "Get a queue, with its tripped and blocked keys and when its backlog will clear.", h.queues.describe),
 		newRoute("PATCH queues/{name}", ChangeQueue, "Update a queue's limits. Supports If-Match.", h.queues.update),
 		newRoute("DELETE queues/{name}", ChangeQueue, "Delete a queue's settings. Its runs and its pause are kept.", h.queues.delete),
 		newRoute("POST queues/{name}/pause", ChangeQueue, "Pause a queue.", h.queues.pause),

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"net/http"
 	"slices"
 
@@ -72,6 +73,48 @@ func (h *runHTTPHandler) change(q *apiRequest, in changeRunInput) (Run, error) {
 	return run, err
 }
 
+// A runChangePreview is the dry run of a change of one run.
+type runChangePreview struct {
+	options     []string            // the names of those that would differ
+	differences []string            // their old and new values
+	refusal     storebridge.Refusal // empty if the run has the options already
+	warnings    []Warning
+}
+
+// previewRunChange is a dry run of giving a run the options in JSON. Unless config is nil, it also
+// checks the caller's permissions.
+func previewRunChange(q *apiRequest, sched *scheduler.Scheduler, id scheduler.RunID, options []byte, config *Config) (p runChangePreview, _ error) {
+	warnings := warningCollector{q: q, sched: sched}
+	change, err := parseOptionsParameter(options, &warnings)
+	if err != nil {
+		return p, err
+	}
+	anyRun := func(*scheduler.Run) bool { return true }
+	allowed := changeAuthorizer(change, q.scope, anyRun, anyRun)
+	if config != nil {
+		allowed = changeAuthorizer(change, q.scope, config.runAuthorizer(q.http, Retry), config.runAuthorizer(q.http, Enqueue))
+	}
+	op, err := runchange.New(q.ctx(), internals.Node(sched), change, allowed)
+	if err != nil {
+		return p, err
+	}
+
+	if p.options, p.refusal, err = op.PreviewByID(store.RunID(id)); p.refusal == storebridge.Unchanged {
+		p.refusal = ""
+	}
+	counts := op.Counts()
+	p.differences, p.warnings = slices.Sorted(maps.Keys(counts.Differences)), append(warnings.list, changeWarnings(counts)...)
+	return p, internals.Error(err, "preview change of run %v", id)
+}
+
+func parseOptionsParameter(data []byte, w *warningCollector) (*runspec.Change, error) {
+	var options optionChanges
+	if err := json.Unmarshal(data, &options); err != nil {
+		return nil, invalid(`parameter options must be a JSON object such as {"from_task": ["timeout"]}`)
+	}
+	return options.parse("options.", w)
+}
+
 // changeWarnings returns the warnings about the effect of a change.
 func changeWarnings(counts runchange.Counts) (list []Warning) {
 	for _, text := range counts.Warnings {
@@ -113,11 +156,7 @@ func (h *bulkActionHTTPHandler) runsToChange(ctx context.Context, f *runMatcher)
 
 // previewChangeQuery is [bulkActionHTTPHandler.previewChange] for options in JSON.
 func (h *bulkActionHTTPHandler) previewChangeQuery(q *apiRequest, in bulkActionQuery) (Preview, error) {
-	var options optionChanges
-	if err := json.Unmarshal([]byte(in.Options), &options); err != nil {
-		return Preview{}, invalid(`parameter options must be a JSON object such as {"from_task": ["timeout"]}`)
-	}
-	change, err := options.parse("options.", &warningCollector{q: q, sched: h.sched})
+	change, err := parseOptionsParameter([]byte(in.Options), &warningCollector{q: q, sched: h.sched})
 	if err != nil {
 		return Preview{}, err
 	}

@@ -48,7 +48,13 @@ func (h *runHTTPHandler) list(q *apiRequest, in runsQuery) (RunPage, error) {
 			*page.Total += c.N
 		}
 	}
-	return page, h.fillPage(q, &page, &f, in.runsFilter, clampOrDefault(in.Limit, defaultPageSize, maxPageSize))
+	if err := h.fillPage(q, &page, &f, in.runsFilter, clampOrDefault(in.Limit, defaultPageSize, maxPageSize)); err != nil {
+		return RunPage{}, err
+	}
+	if in.After == "" {
+		page.Warnings = unknownNames(q, h.sched, &in.runsFilter, page.Runs)
+	}
+	return page, nil
 }
 
 // fillPage scans for matching runs until the page is full or maxSearchTime has passed.

@@ -99,7 +99,7 @@ func (h *scheduleReadHTTPHandler) get(q *apiRequest, in schedulePathParams) (Sch
 
 // summarize returns the API form of s, with its recent and upcoming ticks.
 func (h *scheduleReadHTTPHandler) summarize(q *apiRequest, s scheduler.Schedule, recent, upcoming int) (Schedule, error) {
-	row := Schedule{Schedule: s, Says: describeTrigger(s.Trigger), Soon: upcomingTicks(&s, upcoming)}
+	row := Schedule{Schedule: s, Says: describeTrigger(s.Trigger), Soon: upcomingTicks(h.sched, &s, upcoming)}
 	if english := internals.DescribeTrigger(s.Trigger, cron.English); english != row.Says.English {
 		row.SaysInFull = Words{English: english, Chinese: internals.DescribeTrigger(s.Trigger, cron.Chinese)}
 	}
@@ -134,16 +134,16 @@ type scheduleStatsKey struct {
 }
 
 // upcomingTicks returns the next n times at which s fires. It returns only s.Next
-// if later times cannot be computed from the trigger alone.
-func upcomingTicks(s *scheduler.Schedule, n int) []time.Time {
+// for a custom trigger.
+func upcomingTicks(sched *scheduler.Scheduler, s *scheduler.Schedule, n int) []time.Time {
 	if s.Next.IsZero() || n == 0 {
 		return nil
 	}
-	more, err := s.Trigger.Next(s.Next, n-1)
-	if err != nil {
-		more = nil
+	ticks := internals.Reconciler(sched).NextTicks(s.ID, n)
+	if len(ticks) == 0 || ticks[0].Sub(s.Next).Abs() < time.Millisecond { // an interval's times are converted at each read
+		return append([]time.Time{s.Next}, ticks[min(len(ticks), 1):]...)
 	}
-	return append([]time.Time{s.Next}, more...)
+	return ticks
 }
 
 func describeTrigger(t scheduler.Trigger) Words {

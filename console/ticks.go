@@ -50,7 +50,7 @@ func (in *tickRangeQuery) timeRange(now time.Time, defaultDays int) (from, to ti
 // the schedule fires, and retries from an earlier time until it has n ticks.
 func (h *tickHTTPHandler) lastTicks(ctx context.Context, scope Scope, s *scheduler.Schedule, n int) ([]scheduler.Tick, error) {
 	interval := 24 * time.Hour
-	if upcoming := upcomingTicks(s, 3); len(upcoming) == 3 {
+	if upcoming := upcomingTicks(h.sched, s, 3); len(upcoming) == 3 {
 		interval = upcoming[2].Sub(upcoming[0]) / 2
 	}
 
@@ -136,7 +136,7 @@ func (h *tickHTTPHandler) list(q *apiRequest, in tickRangeQuery) (Ticks, error) 
 
 	today := now.In(zone)
 	tomorrow := time.Date(today.Year(), today.Month(), today.Day()+1, 0, 0, 0, 0, zone)
-	for _, at := range upcomingTicks(&in.schedule, 1500) {
+	for _, at := range upcomingTicks(h.sched, &in.schedule, 1500) {
 		if at.Before(tomorrow) {
 			out.Soon = append(out.Soon, at)
 		}

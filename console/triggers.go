@@ -30,12 +30,14 @@ func (h *tickHTTPHandler) preview(q *apiRequest, in triggerPreviewInput) (Trigge
 		return invalidTriggerPreview(err), nil
 	}
 
-	if in.Body.Schedule != "" && in.Body.OncePer != "" && in.Body.Cron != "" {
-		next, err = h.ticksAfterEdit(q, &in.Body, trigger)
-		if errors.Is(err, scheduler.ErrInvalid) {
+	needsSchedule := in.Body.period() != "" && in.Body.Cron != ""
+	if in.Body.Schedule != "" && (needsSchedule || in.Body.From.IsZero()) {
+		switch edited, err := h.ticksAfterEdit(q, &in.Body); {
+		case err == nil:
+			next = edited
+		case errors.Is(err, scheduler.ErrInvalid):
 			return invalidTriggerPreview(err), nil
-		}
-		if err != nil {
+		case needsSchedule || !errors.Is(err, scheduler.ErrNotFound) && !errors.Is(err, errForbidden):
 			return TriggerPreview{}, err
 		}
 	}
@@ -50,9 +52,9 @@ func (h *tickHTTPHandler) preview(q *apiRequest, in triggerPreviewInput) (Trigge
 	return out, nil
 }
 
-// ticksAfterEdit returns the ticks of the schedule that in names, if it had the given trigger.
-// Which period comes first depends on its earlier ticks.
-func (h *tickHTTPHandler) ticksAfterEdit(q *apiRequest, in *triggerPreviewRequest, trigger scheduler.Trigger) ([]time.Time, error) {
+// ticksAfterEdit returns the ticks of the schedule that in names, if it were updated with the
+// fields of in. They also depend on its earlier ticks, and on the fields that it keeps.
+func (h *tickHTTPHandler) ticksAfterEdit(q *apiRequest, in *triggerPreviewRequest) ([]time.Time, error) {
 	target, err := (&schedulePathParams{ID: in.Schedule}).load(q, h.sched)
 	if err := cmp.Or(q.authorize(Read, target), err); err != nil {
 		return nil, err
@@ -66,11 +68,8 @@ func (h *tickHTTPHandler) ticksAfterEdit(q *apiRequest, in *triggerPreviewReques
 	if err != nil {
 		return nil, err
 	}
-	first, err := internals.Reconciler(h.sched).FirstTickAfterChange(q.ctx(), in.Schedule, fields)
-	if err != nil || first == 0 {
-		return nil, internals.Error(err, "preview schedule %q", in.Schedule)
-	}
-	return trigger.Next(time.Unix(0, first).Add(-2*time.Second), clampOrDefault(in.N, 5, 100)) // it can be a second late
+	ticks, err := internals.Reconciler(h.sched).TicksAfterChange(q.ctx(), in.Schedule, fields, clampOrDefault(in.N, 5, 100))
+	return ticks, internals.Error(err, "preview schedule %q", in.Schedule)
 }
 
 func invalidTriggerPreview(err error) TriggerPreview {
@@ -93,6 +92,8 @@ func (t *triggerFields) needsZone() bool {
 	expr := strings.TrimSpace(t.Cron)
 	return expr != "" && !strings.HasPrefix(expr, "TZ=") && !strings.HasPrefix(expr, "CRON_TZ=")
 }
+
+func (t *triggerFields) period() string { return *cmp.Or(t.OncePer, new(string)) }
 
 func (t *triggerFields) build() (scheduler.Trigger, error) {
 	var trigger scheduler.Trigger
@@ -161,10 +162,10 @@ func (t *triggerFields) applyOptions(trigger scheduler.Trigger, jitter time.Dura
 		trigger = trigger.With(scheduler.Between(t.Start, t.End))
 	}
 
-	if t.OncePer != "" {
-		option, ok := periodOptions[t.OncePer]
+	if period := t.period(); period != "" {
+		option, ok := periodOptions[period]
 		if !ok {
-			return trigger, invalid("once_per must be day, week or month, got %q", t.OncePer)
+			return trigger, invalid("once_per must be day, week or month, got %q", period)
 		}
 		trigger = trigger.With(option)
 	}

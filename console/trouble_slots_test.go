@@ -91,7 +91,8 @@ func TestLongBacklog_ExplanationNamesHolderAndRemedy(t *testing.T) {
 		"quarter full": {mail(scheduler.Queue{}), apart, []string{holder + "6 of the 8 slots", message.QuarterFull, message.DeferBulkWork}, true},
 		"few slots":    {scheduler.WithConcurrency(3), apart, []string{holder, message.TooFewSlotsToOvertake, message.DeferBulkWork}, true},
 		"turned off":   {scheduler.WithoutOvertaking(), apart, []string{holder, message.OvertakingOff, message.DeferBulkWork}, true},
-		"serial queue": {mail(scheduler.Queue{Limit: 1}), high, []string{holder + "1 of that limit", message.QueueKeepsOrder, message.DeferBulkWork}, false},
+		"serial queue": {mail(scheduler.Queue{Limit: 1}), high, []string{holder + "1 of that limit", fmt.Sprintf(message.LimitKeepsOrder, 1), message.DeferBulkWork}, false},
+		"keyed queue":  {mail(scheduler.Queue{Limit: 4, KeyLimit: 1, Ordered: true}), high, []string{fmt.Sprintf(message.QueueKeepsOrder, "KeyLimit, Ordered")}, false},
 		"tenant limit": {scheduler.WithTenant(scheduler.AnyTenant, scheduler.Tenant{Limit: 2}), apart, []string{holder + "2 of that limit", message.DeferBulkWork}, true},
 		"rate":         {mail(scheduler.Queue{Rate: scheduler.Rate{N: 1, Per: time.Minute}}), high, []string{message.BehindLowerPriority}, false},
 	} {

@@ -61,12 +61,20 @@ func (s *stateMachineContext) debounceDue(c *Debounce, since int64) int64 {
 	return due
 }
 
+// withDelays returns d with the settings of the call c.
+func (s *stateMachineContext) withDelays(d DebounceState, c *Debounce) DebounceState {
+	if format.DebounceDelays.Open(s) {
+		d.Delay, d.MaxDelay = c.Delay, c.MaxDelay
+	}
+	return d
+}
+
 // addDebounced stores the new debounced run r. If a run with the same key has
 // already started, r waits for it to finish.
 func (h *enqueueCommandHandler) addDebounced(r *Run, c *Debounce) {
 	now := h.meta.Elapsed
 	behind := h.uniques.debounced.add(r.Spec, c.Key, r.ID)
-	r.setDebounce(DebounceState{Key: c.Key, Calls: 1, Since: now, Due: h.debounceDue(c, now), Behind: behind})
+	r.setDebounce(h.withDelays(DebounceState{Key: c.Key, Calls: 1, Since: now, Due: h.debounceDue(c, now), Behind: behind}, c))
 	if !behind.IsZero() && format.DebounceKeepsOrder.Open(h) {
 		r.placeAfter(h.runs.LiveRun(behind))
 	}
@@ -124,7 +132,7 @@ func (h *enqueueCommandHandler) mergeDebounced(r *Run, call *NewRun, spec *Spec)
 	}
 	d.Calls++
 	d.Superseded = false
-	n.setDebounce(d)
+	n.setDebounce(h.withDelays(d, call.Debounce))
 
 	// A delayed copy of the call must not overwrite newer input. A client that
 	// repeats the call also needs the run's ID, even after the run has finished.

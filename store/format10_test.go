@@ -37,6 +37,7 @@ func format10Records() map[string]record {
 		Name: "q", Breaker: store.Breaker{Min: 1, OnRetryAfter: true}, KeyBreaker: store.Breaker{Min: 1, MaxPause: 2},
 		Shut: store.Shut{Since: 1, Asked: 2, Announced: 3, Spent: 4, Overdue: true},
 	}
+	records["debounce-delays"] = &store.DebounceState{Key: "k", Delay: 1, MaxDelay: 2}
 	records["holding-run"] = &store.RunMore{Holds: 1}
 
 	meta := records["meta"].(*store.Meta)

@@ -278,6 +278,10 @@ type DebounceState struct {
 	Behind RunID  `msg:"b,omitzero"` // the key's started run; while it is set, Run.Due is [Never]
 
 	Superseded bool `msg:"x,omitempty"` // a newer run of the key has finished; level 4
+
+	// These are the latest call's [Debounce] settings, for explanations. Level 10.
+	Delay    int64 `msg:"dl,omitempty" json:",omitempty"`
+	MaxDelay int64 `msg:"md,omitempty" json:",omitempty"`
 }
 
 // maxRetainedAttempts is the number of unsuccessful attempts that a run's record retains.

@@ -314,8 +314,8 @@ func (z Clock) Msgsize() (s int) {
 func (z *DebounceState) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(6)
-	var zb0001Mask uint8 /* 6 bits */
+	zb0001Len := uint32(8)
+	var zb0001Mask uint8 /* 8 bits */
 	_ = zb0001Mask
 	if z.Behind.IsZero() {
 		zb0001Len--
@@ -324,6 +324,14 @@ func (z *DebounceState) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Superseded == false {
 		zb0001Len--
 		zb0001Mask |= 0x20
+	}
+	if z.Delay == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x40
+	}
+	if z.MaxDelay == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x80
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -355,6 +363,16 @@ func (z *DebounceState) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "x"
 			o = append(o, 0xa1, 0x78)
 			o = msgp.AppendBool(o, z.Superseded)
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "dl"
+			o = append(o, 0xa2, 0x64, 0x6c)
+			o = msgp.AppendInt64(o, z.Delay)
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "md"
+			o = append(o, 0xa2, 0x6d, 0x64)
+			o = msgp.AppendInt64(o, z.MaxDelay)
 		}
 	}
 	return
@@ -414,6 +432,18 @@ func (z *DebounceState) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Superseded")
 				return
 			}
+		case "dl":
+			z.Delay, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Delay")
+				return
+			}
+		case "md":
+			z.MaxDelay, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "MaxDelay")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -428,7 +458,7 @@ func (z *DebounceState) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *DebounceState) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + z.Behind.Msgsize() + 2 + msgp.BoolSize
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + z.Behind.Msgsize() + 2 + msgp.BoolSize + 3 + msgp.Int64Size + 3 + msgp.Int64Size
 	return
 }
 

@@ -136,7 +136,7 @@ func (s *State) Load(img *Image) error {
 	s.stepIndex.load()
 	s.audit.sort()
 	s.admissionStale = s.admissionQueues > 0
-	s.admission.rebuildIfStale(s.ScanRuns())
+	s.rebuildAdmission()
 	s.indexUnfinished(s.runTable.objectives.byTask)
 	return err
 }

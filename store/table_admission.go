@@ -274,7 +274,7 @@ func (s *State) putQueue(q *Queue, part QueuePart) Result {
 	if part == QueuePause && !q.Paused && res.Code == OK {
 		s.releaseTasks(q.Name)
 	}
-	s.admission.rebuildIfStale(s.ScanRuns())
+	s.rebuildAdmission()
 	if now := s.queueTable.peek(q.Name); !controlled && now.ControlsAdmission() && now.waiting+now.leased > 0 && format.NewLimitExemptsSteps.Open(s) {
 		s.exemptPendingSteps()
 	}

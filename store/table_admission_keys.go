@@ -113,13 +113,18 @@ func (x *concurrencyKeyIndex) remove(k *concurrencyKeyEntry, e runSortKey) {
 	} else {
 		at, _ = slices.BinarySearchFunc(rest, e, runSortKey.compare)
 	}
-	switch {
-	case len(rest) == 1:
+	if len(rest) == 1 {
 		delete(x.rest, k.hash)
-	case at < len(rest)/2:
-		copy(rest[1:], rest[:at])
-		x.rest[k.hash] = rest[1:]
-	default:
-		x.rest[k.hash] = slices.Delete(rest, at, at+1)
+	} else {
+		x.rest[k.hash] = withoutSortKey(rest, at)
 	}
+}
+
+// withoutSortKey removes list[at] in place, by moving the shorter side.
+func withoutSortKey(list []runSortKey, at int) []runSortKey {
+	if at < len(list)/2 {
+		copy(list[1:], list[:at])
+		return list[1:]
+	}
+	return slices.Delete(list, at, at+1)
 }

@@ -40,13 +40,15 @@ type runTable struct {
 
 	successors map[chainid.Tag]RunID // see [runTable.countSuccessor]
 	admission  activeRunLimiter
+
+	blockedKeys blockedKeyIndex
 }
 
 func newRunTable(shared *stateMachineContext, q *queueTable) *runTable {
 	return &runTable{
 		stateMachineContext: shared, queues: q, streams: newStreamTable(shared), recent: &recentRunIDs{stateMachineContext: shared}, decoded: make(map[RunID]*Run), incompatible: make(map[RunID]struct{}), undecodable: make(map[string]Unread),
 		failurePaused: make(map[RunID]struct{}), successors: make(map[chainid.Tag]RunID), admission: activeRunLimiter{queues: q, keys: newConcurrencyKeyIndex()},
-		large: make(map[RunID]struct{}), held: make(map[RunID]struct{}), failing: make(failingTaskIndex), objectives: newObjectiveTable(shared),
+		large: make(map[RunID]struct{}), held: make(map[RunID]struct{}), failing: make(failingTaskIndex), objectives: newObjectiveTable(shared), blockedKeys: newBlockedKeyIndex(),
 	}
 }
 
@@ -118,6 +120,7 @@ func (t *runTable) replace(r, n *Run) {
 	}
 	if t.queues.admissionQueues > 0 {
 		t.updateAdmission(r, n)
+		t.updateBlockedKeys(r, n)
 	}
 	if r != nil {
 		t.count(r, -1)
@@ -179,6 +182,7 @@ func (t *runTable) requeue(r, n *Run, outcome Outcome) {
 func (t *runTable) archive(r, n *Run, seg SegmentKey) {
 	if t.queues.admissionQueues > 0 {
 		t.updateAdmission(r, nil)
+		t.updateBlockedKeys(r, nil)
 	}
 	t.count(r, -1)
 	if len(t.failing) > 0 {

@@ -43,6 +43,7 @@ type scheduleLintResult struct {
 	ID          string      `json:"id"` // or the cron expression
 	Description string      `json:"description,omitempty"`
 	Next        []time.Time `json:"next"`
+	Note        string      `json:"note,omitempty"` // why a stored schedule may have other ticks
 }
 
 func (a *app) lintCommand() *cobra.Command {
@@ -140,7 +141,11 @@ func (l *scheduleLinter) lintFile(ctx context.Context, path string) error {
 		return err
 	}
 	for sc := range plan.Schedules(ctx) {
-		l.Schedules = append(l.Schedules, scheduleLintResult{ID: sc.ID, Description: sc.Where, Next: sc.Upcoming(l.from, int(l.ticks))})
+		result := scheduleLintResult{ID: sc.ID, Description: sc.Where, Next: sc.Upcoming(l.from, int(l.ticks))}
+		if period := sc.Trigger.OncePer; period != 0 && len(result.Next) > 0 {
+			result.Note = fmt.Sprintf("These are the ticks of a new schedule. A stored one skips a %v that has had its tick, and makes up for one that has not.", period)
+		}
+		l.Schedules = append(l.Schedules, result)
 	}
 	return nil
 }
@@ -152,6 +157,9 @@ func (l *scheduleLinter) rows(json.RawMessage) [][]string {
 		rows = append(rows, []string{sc.ID + " (" + sc.Description + ")"})
 		for _, t := range sc.Next {
 			rows = append(rows, []string{t.Format("  Mon 2006-01-02 15:04:05 MST")})
+		}
+		if sc.Note != "" {
+			rows = append(rows, []string{"  " + sc.Note})
 		}
 	}
 	if len(l.Commands) > 0 {

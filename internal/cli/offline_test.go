@@ -35,6 +35,9 @@ func TestLint_Files(t *testing.T) {
 	sh.run("lint good.yaml --from 2026-12-31T12:00:00Z --zone Asia/Tokyo", 0, `01-01 09:00:00 JST\n +Sun 2027-01-03`, `poll .*\n.*\n(\n|\z)`)
 	sh.run("lint good.yaml --tasks report", 1, `good.yaml:2:\d+: digest: .*mail`)
 
+	sh.write("monthly.yaml", "schedules:\n  - {id: pay, task: t, cron: '0 9 25 * *', once_per: month}\n")
+	sh.run("lint monthly.yaml", 0, `skips a month that has had its tick`)
+
 	sh.write("bad.yaml", "schedules:\n  - {id: a, task: t, corn: '@daily'}\n")
 	sh.run("lint bad.yaml 'no such file.yaml' good.yaml", 1, `\nbad.yaml:2:\d+: .*corn`, `no such file.yaml: `, `digest`)
 }

@@ -29,6 +29,8 @@ type runPage struct {
 	Runs  []json.RawMessage `json:"runs"`
 	Next  string            `json:"next,omitempty"`
 	Total *int              `json:"total,omitempty"`
+
+	Warnings []json.RawMessage `json:"warnings,omitempty"`
 }
 
 // columns returns the page's table columns. A list of steps includes their names.
@@ -139,6 +141,9 @@ func (a *app) listRunsCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			for _, warning := range page.Warnings {
+				a.client.warn(formatCell(jsonField(warning, "text")))
+			}
 			if page.Next != "" && !a.json {
 				defer a.notef("More runs may match. Raise --limit to list them.")
 			}
@@ -163,7 +168,7 @@ func (a *app) listRuns(ctx context.Context, r *apiRequest, limit int) (runPage, 
 		if err := a.client.call(ctx, r, &page); err != nil {
 			return all, err
 		}
-		all = runPage{append(all.Runs, page.Runs...), page.Next, cmp.Or(all.Total, page.Total)}
+		all = runPage{append(all.Runs, page.Runs...), page.Next, cmp.Or(all.Total, page.Total), append(all.Warnings, page.Warnings...)}
 		if page.Next == "" || len(all.Runs) >= limit {
 			return all, nil
 		}

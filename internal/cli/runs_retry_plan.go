@@ -23,6 +23,7 @@ type retryPlan struct {
 	NeedsConfirmation bool                    `json:"needs_confirmation"`
 	Steps             []scheduler.PlannedStep `json:"steps"`
 	Omitted           int                     `json:"omitted"`
+	Outdated          struct{ Text string }   `json:"outdated"`
 
 	raw json.RawMessage // preserves fields that only a newer server has
 }
@@ -37,6 +38,9 @@ func (p *retryPlan) render(json.RawMessage) [][]string {
 		rows = append(rows, []string{"retry:", "repeats a step that succeeded, or continues after steps that ran because of the failure"})
 	default:
 		rows = append(rows, []string{"retry:", "accepted"})
+	}
+	if p.Outdated.Text != "" {
+		rows = append(rows, []string{"warning:", p.Outdated.Text})
 	}
 	if p.Omitted > 0 {
 		rows = append(rows, []string{"omitted steps:", strconv.Itoa(p.Omitted)})

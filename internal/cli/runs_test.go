@@ -20,6 +20,7 @@ func TestRuns_Lifecycle(t *testing.T) {
 		sh.run("runs explain "+short, 0, `reason: +\w`, `due +blocks`)
 		sh.run("runs list --state scheduled,ready --meta order=0042 --from -1h", 0, id+` +echo +scheduled +mail`)
 		sh.run("runs list --meta order=42 --json", 0, `"runs": \[\]`)
+		sh.run("runs list --worker nobody", 0, `no worker named "nobody"`)
 		sh.run(`runs list --task ["echo"]`, 2, `repeat the flag`)
 		sh.run("runs pause "+id, 0, `true`)
 		sh.run("runs resume "+id, 0)

@@ -3,6 +3,8 @@ package dispatch
 import (
 	"fmt"
 	"math"
+	"slices"
+	"strings"
 
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
@@ -142,7 +144,6 @@ var obstacleReasons = map[overtakingObstacle]string{
 	refusedRun:        message.RefusedRunKeepsOrder,
 	tenantRateLimited: message.TenantKeepsOrder,
 	tooFewSlots:       message.TooFewSlotsToOvertake,
-	queueKeepsOrder:   message.QueueKeepsOrder,
 	quarterFull:       message.QuarterFull,
 }
 
@@ -160,8 +161,35 @@ func (l *runStartCandidate) orderRemedy(h *holding) string {
 		return message.LineKeepsOrder
 	case obstacle == canOvertake, obstacle == queueKeepsOrder && h.queue != l.at.queue:
 		return ""
+	case obstacle == queueKeepsOrder:
+		return l.queue.describeOrder() + "; " + message.DeferBulkWork
 	}
 	return obstacleReasons[obstacle] + "; " + message.DeferBulkWork
+}
+
+// describeOrder names the settings behind the obstacle [queueKeepsOrder].
+func (q *queueState) describeOrder() string {
+	var names, reasons []string
+	for name, set := range map[string]bool{
+		"Ordered": q.Ordered, "MaxActive": q.MaxActive > 0, "KeyMaxActive": q.KeyMaxActive > 0, "KeyLimit": q.KeyLimit > 0,
+		"KeyRate": q.KeyRate.N > 0, "KeyBreaker": q.KeyBreaker.Min > 0, "Routing": q.Routing == store.RouteByKey,
+	} {
+		if set {
+			names = append(names, name)
+		}
+	}
+	if len(names) > 0 {
+		slices.Sort(names)
+		reasons = append(reasons, fmt.Sprintf(message.QueueKeepsOrder, strings.Join(names, ", ")))
+	}
+
+	if q.Limit > 0 && q.Limit < overtakingDivisor {
+		reasons = append(reasons, fmt.Sprintf(message.LimitKeepsOrder, q.Limit))
+	}
+	if len(reasons) == 0 {
+		return fmt.Sprintf(message.LimitShareKeepsOrder, q.Limit)
+	}
+	return strings.Join(reasons, "; ")
 }
 
 // waitsBehind reports whether a selected heap of the run's tenant has a run that precedes

@@ -370,6 +370,10 @@ type RunStartCheckResult struct {
 	Have int         `json:"have,omitempty"` // runs executing
 	Most int         `json:"most,omitempty"` // the limit
 	By   store.RunID `json:"by,omitzero"`    // for a key limit, the most recently started run
+
+	// The node that explains a run sets these; see the fields of scheduler.Gate.
+	Provisional, RetryAfter bool  `json:"-"`
+	Latest                  int64 `json:"-"` // like Until
 }
 
 func (g *runStartCondition) evaluate(l *runStartCandidate) RunStartCheckResult {

@@ -533,6 +533,10 @@ const RetryAfterHolds Gate = 10
 // BreakerMaxPause stores the longest pause between a breaker's probes. Before, it was ten minutes.
 const BreakerMaxPause Gate = 10
 
+// DebounceDelays stores the delay and maximum of a debounced run's latest call. Before, the run
+// had only the due time that they gave it.
+const DebounceDelays Gate = 10
+
 // StepNesting records whether an inline step, marker or timer was declared inside an inline step.
 // Before, the records of an unfinished inline step looked like steps that a replay had skipped.
 const StepNesting Gate = 10

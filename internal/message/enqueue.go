@@ -3,6 +3,9 @@ package message
 // Status messages for a run that is debounced, rescheduled, unique or at-most-once.
 const (
 	Debouncing      = "run is debounced: waiting for a pause in enqueue calls with key %q (calls so far: %d)"
+	DebounceCapped  = "each call postpones it to %v after that call, but to no more than %v after the first"
+	DebounceEndless = "each call postpones it to %v after that call, without a maximum"
+	DebounceMovable = "another call may postpone it"
 	DebouncedBehind = "waiting for run %v with the same debounce key to finish"
 	Rescheduled     = "run was rescheduled (requested at %v) and is not due yet"
 	HoldsTenantKey  = "run holds unique key %q within its tenant"

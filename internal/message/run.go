@@ -50,7 +50,9 @@ const (
 	RunNeverOvertakes     = "a run that uses resources or is suspected of a crash does not overtake"
 	TenantKeepsOrder      = "nothing overtakes under a tenant's rate limit"
 	TooFewSlotsToOvertake = "nothing overtakes on fewer than four slots"
-	QueueKeepsOrder       = "the queue's settings keep its runs in order"
+	QueueKeepsOrder       = "the queue's settings keep its runs in order (%s)"
+	LimitKeepsOrder       = "the queue's Limit of %d keeps its runs in order, because nothing overtakes under a limit below four"
+	LimitShareKeepsOrder  = "nothing overtakes while other tenants leave fewer than four of the queue's Limit of %d"
 	QuarterFull           = "the quarter on which runs may overtake is in use"
 	LineKeepsOrder        = "runs of one queue and priority start in order, so give urgent work a higher priority or another queue"
 	BehindLowerPriority   = "older runs of a lower priority get most or all starts, unless you give them a long StartWithin"
@@ -83,6 +85,9 @@ const (
 const (
 	RunAssigned            = "run is assigned to a worker and will start when due"
 	AwaitingRetry          = "waiting to retry after error: %s"
+	AskedForDelay          = "the last attempt asked for a delay of %v with RetryAfter"
+	BeyondMaxBackoff       = "the maximum backoff of %v does not limit that delay"
+	InheritedDelay         = "waiting for the delay that a server asked of the run that this one replaced"
 	AwaitingCompatibleCode = "waiting for a worker with compatible code: %s"
 	RunAboutToStart        = "run is about to start"
 	RunChangingState       = "run just changed state: check again for its current status"
@@ -152,4 +157,14 @@ const (
 	RunCanceledByWith = "run was canceled by %s: %s"
 	RunSkippedWith    = "run was skipped: %s"
 	StepFailedWith    = "step %q failed: %s"
+)
+
+// Warnings about a name in the filter of a listing.
+const (
+	FilterUnknownTenant   = "no tenant named %q is known, so check the spelling"
+	FilterUnknownTask     = "no task named %q is known, so check the spelling"
+	FilterUnknownQueue    = "no queue named %q is known, so check the spelling"
+	FilterUnknownWorker   = "no worker named %q is known, so check the spelling"
+	FilterUnknownSchedule = "no schedule named %q is known, so check the spelling"
+	WorkerNotConnected    = "no worker named %q is connected, so check the spelling"
 )

@@ -220,7 +220,7 @@ func (r *RunService) stepsReason(run *store.Run) string {
 		return "; " + fmt.Sprintf(message.FinishesAfter, describeSteps(first, more-cleanupSteps))
 	}
 	all, open := int(run.Steps().Added)-cleanupSteps, more+1-cleanupSteps
-	return fmt.Sprintf("; "+message.StepsProgress, all-open, all, first.Step.Name) + retryReason(first)
+	return fmt.Sprintf("; "+message.StepsProgress, all-open, all, first.Step.Name) + retryReason(first) + r.retryAfterNote(first)
 }
 
 // withAttempts returns step, which may be nil, with its attempt history if that is readable.
@@ -259,7 +259,8 @@ func (r *RunService) dependencyReason(run *store.Run) string {
 	var first *store.Run
 	var more int
 	r.replica.View(func(st *store.State) { first, more = st.OpenSteps(run) })
-	description := describeSteps(r.withAttempts(first), more)
+	first = r.withAttempts(first)
+	description := describeSteps(first, more) + r.retryAfterNote(first)
 
 	steps := run.Steps()
 	switch {

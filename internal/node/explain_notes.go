@@ -21,13 +21,66 @@ func (r *RunService) explainDue(g *dispatch.RunStartCheckResult, run *store.Run)
 		g.Reason = fmt.Sprintf(message.RunQuarantined, time.Unix(0, wall+pauseLeft).UTC().Format(time.RFC3339))
 	case run.UnreadableTo() != 0: // this does not use up an attempt
 		g.Reason = fmt.Sprintf(message.AwaitingCompatibleCode, displayError(run))
+	case awaitsRetryAfter(run):
+		g.Reason, g.RetryAfter = fmt.Sprintf(message.AwaitingRetry, displayError(run))+r.retryAfterNote(run), true
 	case run.Failures+run.Crashes > 0:
 		g.Reason = fmt.Sprintf(message.AwaitingRetry, displayError(run))
 	case run.Debouncing():
-		g.Name, g.Reason = "debounce", fmt.Sprintf(message.Debouncing, run.More.Debounce.Key, run.More.Debounce.Calls)
+		explainDebounce(g, run, wall-elapsed)
 	case run.More != nil && run.More.Rescheduled > run.Started:
 		g.Reason = fmt.Sprintf(message.Rescheduled, time.Unix(0, run.More.Rescheduled).UTC().Format(time.RFC3339))
+	case run.More != nil && run.More.ServerWait != nil && run.Attempt == 0:
+		g.Reason, g.RetryAfter = message.InheritedDelay, true
 	}
+}
+
+// awaitsRetryAfter reports whether the due time of a pending run is the one that its last
+// attempt asked for.
+func awaitsRetryAfter(run *store.Run) bool {
+	if run.State != store.Scheduled || !run.Asked || run.Clock != store.Elapsed || run.More == nil || len(run.More.Attempts) == 0 {
+		return false
+	}
+	last := &run.More.Attempts[len(run.More.Attempts)-1]
+	return last.Outcome == store.OutcomeRetryAfter && last.Fence == run.Fence && run.More.Rescheduled < last.Finished
+}
+
+// retryAfterNote returns text to append to the explanation of a run, if it [awaitsRetryAfter].
+func (r *RunService) retryAfterNote(run *store.Run) string {
+	wall, elapsed := r.replica.LeaderNow()
+	if run == nil || !awaitsRetryAfter(run) || run.Due <= elapsed {
+		return ""
+	}
+	waited := wall - run.More.Attempts[len(run.More.Attempts)-1].Finished
+	delay := time.Duration(run.Due - elapsed + waited).Round(time.Millisecond)
+	if delay >= time.Second { // the clocks of the worker and the leader differ a little
+		delay = delay.Round(time.Second)
+	}
+
+	note := fmt.Sprintf("; "+message.AskedForDelay, delay)
+	if limit := time.Duration(run.Spec.Retry.Max); delay > limit {
+		note += fmt.Sprintf("; "+message.BeyondMaxBackoff, limit)
+	}
+	return note
+}
+
+// explainDebounce turns the closed gate "due" of a debounced run into "debounce". toWall
+// converts elapsed time to wall time.
+func explainDebounce(g *dispatch.RunStartCheckResult, run *store.Run, toWall int64) {
+	d := run.More.Debounce
+	effect := message.DebounceMovable
+	switch {
+	case d.MaxDelay > 0:
+		effect = fmt.Sprintf(message.DebounceCapped, time.Duration(d.Delay), time.Duration(d.MaxDelay))
+		since := d.Since
+		if run.Clock == store.Wall {
+			since += toWall
+		}
+		g.Latest = max(g.Until, since+min(d.MaxDelay, store.Never-max(since, 0)))
+	case d.Delay > 0:
+		effect = fmt.Sprintf(message.DebounceEndless, time.Duration(d.Delay))
+	}
+	g.Name, g.Provisional = "debounce", true
+	g.Reason = fmt.Sprintf(message.Debouncing, d.Key, d.Calls) + "; " + effect
 }
 
 // optionNotes returns text to append to the explanation of a run's state, if the run

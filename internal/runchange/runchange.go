@@ -96,12 +96,31 @@ func New(ctx context.Context, n *node.Node, change *runspec.Change, allowed Auth
 
 // Preview counts run as if it had been changed or skipped, and reports whether it would change.
 func (o *Operation) Preview(run *store.Run) bool {
+	_, refusal := o.preview(run)
+	return refusal == ""
+}
+
+// PreviewByID is the dry run of [Operation.Change]. It returns the names of the options that would
+// differ, or the reason for skipping the run.
+func (o *Operation) PreviewByID(id store.RunID) (options []string, _ storebridge.Refusal, _ error) {
+	run, err := o.find(id)
+	if err != nil {
+		return nil, "", err
+	}
+	p, refusal := o.preview(run)
+	if refusal != "" {
+		return nil, refusal, nil
+	}
+	return runspec.Differing(run.Spec, p.to), "", nil
+}
+
+func (o *Operation) preview(run *store.Run) (*plan, storebridge.Refusal) {
 	p, refusal := o.check(run)
 	o.count(run.ID, p, refusal)
 	if refusal == "" && o.leavesActiveKey(run, p.to) {
 		o.addWarning(run.Spec, p.to)
 	}
-	return refusal == ""
+	return p, refusal
 }
 
 // Batches yields, for [Operation.Apply], the runs that would change, and counts the others as skipped.

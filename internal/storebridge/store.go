@@ -18,7 +18,7 @@ type StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQu
 	// MayLiftAttempts reports whether the process that executes a workflow can lift its attempt limit.
 	MayLiftAttempts func(run *Run) bool
 
-	// EndlessRetries describes the retries that no attempt limit will end.
+	// EndlessRetries describes the retries that no attempt limit will end, or that block other runs.
 	EndlessRetries func(st *State) EndlessRetries
 
 	// Unreceived describes the oldest failed step or branch that the workflow run has not waited
@@ -82,14 +82,19 @@ type StoreOperations[State, Image, Run, Spec, TaskDefaults, Schedule, ScheduleQu
 	SetScheduleScan func(img *Image, scan ScheduleScan)
 }
 
-// EndlessRetries reads the retries that no attempt limit will end. It is valid only under the
-// state's lock.
+// EndlessRetries reads the retries that no attempt limit will end, or that block other runs.
+// It is valid only under the state's lock.
 type EndlessRetries interface {
 	// HasStuckRuns reports whether a run of task keeps failing under a lifted attempt limit.
 	HasStuckRuns(task string) bool
 
 	// OverdueKeys counts the keys of a queue whose holds last longer than announced.
 	OverdueKeys(queue string) int
+
+	// BlockedKeys returns the number of an ordered queue's keys whose runs wait behind a failing
+	// run, and up to limit of them, the one with the oldest such run first. Without tenants, it
+	// covers all. Its cost does not depend on the number of keys.
+	BlockedKeys(queue string, tenants []string, limit int) (oldest []BlockedKey, total int)
 }
 
 // PendingVariety reads the variety of the pending runs. It is valid only under the state's lock.
@@ -100,4 +105,12 @@ type PendingVariety interface {
 	// CrowdedHours yields it by due hour, in no order. It omits the runs without a due time, and
 	// does not visit the hours with less than a few hundred values.
 	CrowdedHours() iter.Seq2[DueHour, Variety]
+}
+
+// A BlockedKey is a key of an ordered queue whose runs wait behind a failing run.
+type BlockedKey struct {
+	Key, Tenant string
+	Holder      [16]byte // the run that they wait for
+	Failing     [16]byte // Holder, or one of its steps
+	Waiting     int
 }

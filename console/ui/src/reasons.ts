@@ -66,6 +66,7 @@ export function reason(e: Explanation): string {
   const gate = e.gates?.find(g => !g.open);
   if (gate?.name === 'due' && gate.until) {
     const d = relative(ms(gate.until));
+    if (gate.retry_after) return t('Next attempt {d}, as RetryAfter requested. The maximum backoff does not limit that delay.', { d });
     return e.run.failures ? tn('Failed {n} time. Next attempt {d}.', 'Failed {n} times. Next attempt {d}.', e.run.failures, { d }) : t('Due {d}.', { d });
   }
   if (e.run.state === 'failed' && !e.run.outcome_unknown) return tn('Failed permanently after {n} attempt.', 'Failed permanently after {n} attempts.', e.run.attempt ?? 1);

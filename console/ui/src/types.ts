@@ -32,6 +32,18 @@ export type BackupHealth = {
   time?: string;
 };
 
+export type BlockedKey = {
+  error?: string;
+  failures?: number;
+  key: string;
+  retry_at?: string;
+  run: string;
+  step?: string;
+  task: string;
+  tenant?: string;
+  waiting: number;
+};
+
 export type BringBack = {
   at: string;
 };
@@ -417,10 +429,13 @@ export type Forecast = {
 export type Gate = {
   by?: string;
   have?: number;
+  latest?: string;
   most?: number;
   name: string;
   open: boolean;
+  provisional?: boolean;
   reason?: string;
+  retry_after?: boolean;
   until?: string;
 };
 
@@ -743,6 +758,8 @@ export type Pulse = {
 
 export type Queue = {
   active?: number;
+  blocked?: Array<BlockedKey>;
+  blocked_keys?: number;
   breaker?: Record<string, unknown>;
   closed?: boolean;
   drain?: Drain;
@@ -853,12 +870,16 @@ export type RetryOutcomes = {
 };
 
 export type RetryPlan = {
+  change_refusal?: string;
+  differences?: Array<string>;
   needs_confirmation?: boolean;
   omitted?: number;
+  outdated?: OutdatedOptions;
   refusal?: string;
   run: string;
   steps: Array<PlannedStep>;
   strict?: boolean;
+  warnings?: Array<Warning>;
 };
 
 export type RetryStepsRequest = {
@@ -954,6 +975,7 @@ export type RunPage = {
   runs: Array<Run>;
   searched?: string;
   total?: number;
+  warnings?: Array<Warning>;
 };
 
 export type RunStream = {

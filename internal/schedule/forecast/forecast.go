@@ -39,6 +39,26 @@ func Ticks(ctx context.Context, schedules iter.Seq[*Schedule], from, to time.Tim
 	return counter.result(ctx)
 }
 
+// NextTicks returns the first n ticks that the schedule has yet to decide, in the trigger's zone.
+// Every preview of a schedule comes from here, because its trigger alone does not show which
+// periods have had their tick, when an interval began, or how many runs remain.
+//
+// The first ticks may be overdue, except that a paused schedule's start at now, in ns wall.
+// Without a Rule, only the first is known.
+func (sc *Schedule) NextTicks(now int64, n int) []time.Time {
+	if sc.Next == 0 || n <= 0 {
+		return nil
+	}
+	from := sc.Next + sc.Shift
+	switch {
+	case sc.Paused:
+		from = max(from, now)
+	case sc.Rule == nil:
+		return []time.Time{time.Unix(0, from).UTC()}
+	}
+	return sc.Upcoming(time.Unix(0, from), n)
+}
+
 // Upcoming returns up to n ticks, starting at from, in the trigger's zone.
 func (sc *Schedule) Upcoming(from time.Time, n int) (times []time.Time) {
 	if sc.Rule == nil {

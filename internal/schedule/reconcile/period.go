@@ -46,15 +46,3 @@ func (r *Reconciler) overdueTick(old, sc *store.Schedule, rule *trigger.Compiled
 	})
 	return at
 }
-
-// FirstTickAfterChange returns the next tick that the schedule id would have after
-// [Reconciler.Change] with the given fields, or 0. It may be in the past.
-func (r *Reconciler) FirstTickAfterChange(ctx context.Context, id string, fields []byte) (int64, error) {
-	d, _, err := r.Draft(id, 0, fields)
-	if err != nil {
-		return 0, err
-	}
-	wall, elapsed := r.node.Replica.Now()
-	sc := r.checkDefinitions(ctx, r.cfg, []*ScheduleDefinition{d}, true)[0].toForecast(wall, elapsed)
-	return sc.Next, sc.RuleErr
-}

@@ -32,7 +32,7 @@ type Proposal = {
   created: string;
   digest: string;
   may_try?: boolean;
-  log?: { time: string; by: string; what: string }[];
+  log?: { time: string; by: string; what: string; failed?: boolean }[];
 };
 
 const states: Record<Proposal['state'], Key> = {
@@ -92,14 +92,14 @@ function One({ proposal: p, own, reload }: { proposal: Proposal; own?: boolean; 
     h(
       'div.panel-head',
       h('h3', filter ? bulkTitle(p) : p.schedule ? link(to('schedules', p.schedule), p.schedule, 'id') : p.queue ? link(to('queues', p.queue), p.queue, 'id') : h('span.id', p.action?.do)),
-      h('span.chip', { class: p.state === 'watched' ? 'trial' : '' }, t(filter && p.state === 'watched' ? 'being applied' : states[p.state])),
+      h('span.chip', { class: p.state === 'watched' ? 'trial' : '' }, t(p.log?.some(e => e.failed) ? 'failed or incomplete' : filter && p.state === 'watched' ? 'being applied' : states[p.state])),
       h('span.grow'),
       h('span.faint.small', p.author, ' · ', when(ms(p.created))),
     ),
     h(
       'div.panel-body.stack',
       filter && selection(p, filter),
-      p.action && !filter && h('p', h('b.id', p.action.do), !!p.action.runs && ` × ${num(p.action.runs.length)}`),
+      p.action && !filter && h('p', h('b.id', p.action.do), !!p.action.runs && ` × ${num(p.action.runs.length)}`, !!p.action.runs && !!p.action.options && [' · ', h('span.id', JSON.stringify(p.action.options))]),
       p.action?.task && h('p.break', link(to('runs', { task: p.action.task }), p.action.task, 'id'), ` · ${tn('{n} run', '{n} runs', p.effect.count ?? 0)} · `, h('span.id', JSON.stringify(p.action.options))),
       !!p.changes?.length && diff(p.changes),
       before &&

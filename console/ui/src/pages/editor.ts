@@ -61,7 +61,7 @@ export function Editor({ schedule: s, reload }: { schedule?: Schedule; reload?: 
   const form = useSignal(before);
   const kind = useSignal<string>(kinds.find(k => before[k]) ?? '');
   const refused = useSignal<{ field?: string; text: string } | null>(null);
-  const preview = usePreview(form.value, kind.value, read?.id);
+  const preview = usePreview(form.value, kind.value, read && { id: read.id, before });
   const tasks = useData<Tasks>(tasksPath(), '').value?.tasks ?? [];
   const inSteps = useSignal(!!before.steps);
   const stepsField = useRef<HTMLTextAreaElement>(null);
@@ -302,16 +302,18 @@ function whenField(kind: Signal<string>, f: Form, set: (k: string) => (v: string
   );
 }
 
-function usePreview(f: Form, kind: string, edited?: string): TriggerPreview | undefined {
+function usePreview(f: Form, kind: string, edited?: { id: string; before: Form }): TriggerPreview | undefined {
   const answer = useSignal<TriggerPreview | undefined>(undefined);
   const clock = kind === 'cron';
+  // The server applies the fields to the stored schedule, which keeps its calendars.
+  const keepsRest = !!edited?.before[kind] && calendars.every(k => f[k] === edited.before[k]);
   const ask = JSON.stringify({
     [kind || 'cron']: f[kind] || undefined,
     zone: (clock && f.zone) || undefined,
     jitter: f.jitter || undefined,
     hash_key: ((clock || f.jitter) && f.id) || undefined,
-    once_per: (clock && f.once_per) || undefined,
-    schedule: (clock && f.once_per && edited) || undefined,
+    once_per: clock && (f.once_per || edited?.before.once_per) ? f.once_per : undefined,
+    schedule: keepsRest || (clock && f.once_per) ? edited?.id : undefined,
     ticks: 5,
   });
   useEffect(() => {

@@ -15,6 +15,7 @@ import { can } from '../session';
 import { goDuration, span } from '../time';
 import type { Queue } from '../types';
 import { type Key, num, t, tn, tx } from '../words';
+import { blockedKeys } from './blockedkeys';
 import { goRate, useQueueControls } from './queuecontrols';
 import { bounds, breakerChips, pauser } from './queueparts';
 import { Tenants } from './tenants';
@@ -145,6 +146,7 @@ function row(q: Queue, most: number, ended: boolean, reload: () => Promise<void>
               ),
             ),
             Object.entries(q.gates ?? {}).map(([g, n]) => g !== 'worker' && h('div.faint.small', { key: g }, t('{n} blocked by {g}', { n: num(n), g: lower(gateWord(g)) }))),
+            blockedKeys(q),
           )
         : h('span.faint', t('none')),
     ),

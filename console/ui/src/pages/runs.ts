@@ -12,6 +12,7 @@ import { mark, stateWord } from '../marks';
 import { button, empty, input, note, pageHead, runCall, skeleton, trouble, when } from '../parts';
 import { keep, prefs } from '../prefs';
 import { RangeChart } from '../rangechart';
+import { sentence } from '../reasons';
 import { route, to } from '../router';
 import { can } from '../session';
 import { bars, usePulse } from '../shell';
@@ -67,6 +68,7 @@ export function Runs() {
       h(
         'div.stack',
         cause && total !== 0 && causeNote(cause),
+        list.warnings?.map(w => note('amber', 'warn', sentence(w.text))),
         list.problem ? trouble(list.problem, list.again) : list.rows ? table(query, list, chosen) : list.slow && skeleton(),
         h(Selection, { query, list: { ...list, total }, chosen, causes }),
       ),
@@ -84,6 +86,7 @@ type List = {
   problem: Error | undefined;
   again: () => Promise<void>;
   older: () => void;
+  warnings: RunPage['warnings'];
 };
 
 const pageSize = '50';
@@ -146,7 +149,7 @@ function useRuns(filter: string): List {
   };
 
   const p: Partial<typeof page.value> & { newer: number } = page.value.filter === filter ? page.value : { newer: 0 };
-  return { rows: p.runs, total: p.total, newer: p.newer, more: !!p.next, searched: ms(p.searched), slow: slow.value, problem: problem.value, again: load, older };
+  return { rows: p.runs, total: p.total, newer: p.newer, more: !!p.next, searched: ms(p.searched), slow: slow.value, problem: problem.value, again: load, older, warnings: p.warnings };
 }
 
 function head(query: URLSearchParams, list: List, causes: Cause[]) {
