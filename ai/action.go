@@ -4,11 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
 )
 
 // An Action is a one-time operation on runs or schedules.
@@ -33,6 +35,9 @@ type Action struct {
 	// by [scheduler.Scheduler.ChangeRuns]. They have the form of the HTTP API:
 	//
 	//	{"from_task": ["timeout"], "attempts": 10}
+	//
+	// A retry may have Options without Task. Each of its Runs then gets them first, and is not
+	// retried if that fails. Like a change, it always needs approval.
 	Task    string          `json:"task,omitempty"`
 	Options json.RawMessage `json:"options,omitempty"`
 }
@@ -48,6 +53,9 @@ var (
 func (pl *proposalPlanner) planAction(ctx context.Context, p *Proposal) error {
 	act := p.Action
 	switch {
+	case p.retriesWithOptions() && (p.Queue != "" || act.Filter != nil):
+		return fmt.Errorf("a retry with options must not have a queue or filter: %w", scheduler.ErrInvalid)
+
 	case slices.Contains(runActions, act.Do):
 		if len(act.Runs) == 0 || len(act.Runs) > maxActionRuns || p.Schedule != "" {
 			return fmt.Errorf("action %s must list between 1 and %d runs and must not name a schedule: %w", act.Do, maxActionRuns, scheduler.ErrInvalid)
@@ -86,20 +94,38 @@ func (pl *proposalPlanner) planAction(ctx context.Context, p *Proposal) error {
 }
 
 // planRetries records the retry plans of p's runs, as far as its author may see them.
-// They follow the given warnings.
+// They follow the given warnings. With options, it rejects a run that could not take them.
 func (pl *proposalPlanner) planRetries(ctx context.Context, p *Proposal, warnings []string) error {
-	var steps []string
-	omitted := 0
+	var outdated, steps []string
+	omitted, differences := 0, make(map[string]int)
+	query := url.Values{"options": only(string(p.Action.Options))}.Encode()
 	for _, id := range p.Action.Runs {
 		var plan struct {
 			scheduler.RetryPlan
 			Risky   bool `json:"needs_confirmation"`
 			Omitted int
+
+			Differences   []string
+			ChangeRefusal string `json:"change_refusal"`
+			Warnings      []console.Warning
+			Outdated      *struct{ Text string }
 		}
-		if err := pl.console.get(ctx, consoleAccess{Caller: Caller{Tenant: p.Tenant}}, fmt.Sprintf("runs/%v/retry-plan", id), &plan); err != nil {
+		if err := pl.console.get(ctx, consoleAccess{Caller: Caller{Tenant: p.Tenant}}, fmt.Sprintf("runs/%v/retry-plan?%s", id, query), &plan); err != nil {
 			return err
 		}
+		if plan.ChangeRefusal != "" {
+			return fmt.Errorf("run %v cannot be given these options (%s): %w", id, plan.ChangeRefusal, scheduler.ErrInvalid)
+		}
 		omitted += plan.Omitted
+		for _, text := range plan.Differences {
+			differences[text]++
+		}
+		for _, w := range plan.Warnings {
+			warnings = append(warnings, fmt.Sprintf("run %v: %s", id, w.Text))
+		}
+		if plan.Outdated != nil {
+			outdated = append(outdated, fmt.Sprintf("run %v: %s", id, plan.Outdated.Text))
+		}
 
 		switch {
 		case plan.Refusal != "":
@@ -114,8 +140,10 @@ func (pl *proposalPlanner) planRetries(ctx context.Context, p *Proposal, warning
 		}
 	}
 
+	p.Evidence = append(p.Evidence, differenceFacts(differences)...)
+
 	const maxLines = 50 // a proposal must fit in a record
-	lines := slices.Concat(warnings, steps)
+	lines := slices.Concat(warnings, outdated, steps)
 	for _, line := range lines[:min(len(lines), maxLines)] {
 		p.Effect.Retry = append(p.Effect.Retry, pl.redact.excerpt(line, 400))
 	}

@@ -2,11 +2,14 @@ package ai
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -26,7 +29,7 @@ func (pl *proposalPlanner) planRunChange(ctx context.Context, p *Proposal) error
 	act := p.Action
 	hasOtherTarget := p.Schedule != "" || p.Queue != "" || len(act.Runs) > 0 || act.Filter != nil || !act.From.IsZero() || !act.To.IsZero()
 	if act.Do != actionChange || act.Task == "" || act.Options == nil || hasOtherTarget {
-		return fmt.Errorf("action change needs a task and options and nothing else, and no other action takes them: %w", scheduler.ErrInvalid)
+		return fmt.Errorf("action change needs a task and options and nothing else, and retry takes options only with runs: %w", scheduler.ErrInvalid)
 	}
 
 	var preview console.Preview
@@ -39,14 +42,12 @@ func (pl *proposalPlanner) planRunChange(ctx context.Context, p *Proposal) error
 		return fmt.Errorf("none of the %d pending and failed runs of task %q would change%s: %w", preview.Matching, act.Task, describeSkipped(preview.Left), scheduler.ErrInvalid)
 	}
 
-	const maxDifferences = 10 // a proposal must fit in a record
 	p.Effect.Count = preview.Will
-	for _, d := range preview.Differences[:min(len(preview.Differences), maxDifferences)] {
-		p.Evidence = append(p.Evidence, Fact{d.Text, formatCount(d.N)})
+	differences := make(map[string]int)
+	for _, d := range preview.Differences {
+		differences[d.Text] = d.N
 	}
-	if omitted := len(preview.Differences) - maxDifferences; omitted > 0 {
-		p.Evidence = append(p.Evidence, Fact{"other differences", formatCount(omitted)})
-	}
+	p.Evidence = append(p.Evidence, differenceFacts(differences)...)
 	for _, left := range preview.Left {
 		p.Evidence = append(p.Evidence, Fact{"skipped: " + left.Reason, formatCount(left.N)})
 	}
@@ -54,6 +55,16 @@ func (pl *proposalPlanner) planRunChange(ctx context.Context, p *Proposal) error
 		p.Evidence = append(p.Evidence, Fact{"warning", w.Text})
 	}
 	return nil
+}
+
+// differenceFacts lists the most common differences of a change, given the number of runs with each.
+func differenceFacts(runs map[string]int) (facts []Fact) {
+	const maxDifferences = 10 // a proposal must fit in a record
+	texts := slices.SortedFunc(maps.Keys(runs), func(a, b string) int { return cmp.Or(runs[b]-runs[a], cmp.Compare(a, b)) })
+	for _, text := range texts[:min(len(texts), maxDifferences)] {
+		facts = append(facts, Fact{text, formatCount(runs[text])})
+	}
+	return append(facts, countFact("other differences", max(len(texts)-maxDifferences, 0))...)
 }
 
 func describeSkipped(list []console.LeftAlone) (text string) {

@@ -172,6 +172,9 @@ func (ca *proposalApplier) checkUnchanged(ctx context.Context, p *Proposal) erro
 
 // perform carries out a proposal's one-time action on behalf of by, and describes the outcome.
 func (ca *proposalApplier) perform(ctx context.Context, p *Proposal, by string) (outcome string, _ error) {
+	if p.retriesWithOptions() {
+		return ca.retryWithOptions(ctx, p, by)
+	}
 	if p.changesRuns() {
 		return ca.changeRuns(ctx, p, by)
 	}

@@ -110,3 +110,5 @@ func BeforeBatch(a *Advisor, f func()) { a.reviewer.applier.beforeBatch = f }
 func PruneProposalsAt(ctx context.Context, a *Advisor, now time.Time) error {
 	return a.reviewer.proposals.prune(ctx, now)
 }
+
+var ShortenLists = shortenLists

@@ -39,6 +39,8 @@ func (pl *proposalPlanner) propose(ctx context.Context, d Draft) (p Proposal, er
 	switch {
 	case d.By == "" || (d.Set == nil) == (d.Action == nil):
 		err = fmt.Errorf("Draft.By and exactly one of Draft.Set and Draft.Action are required: %w", scheduler.ErrInvalid)
+	case p.retriesWithOptions():
+		err = pl.planAction(ctx, &p)
 	case p.changesRuns():
 		err = pl.planRunChange(ctx, &p)
 	case p.hasFilter():
@@ -151,10 +153,7 @@ func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 	if around := ticks.aroundExclusions(before["except"]); len(around) > 0 && set["except"] != nil {
 		p.Evidence = slices.Concat(p.Evidence, []Fact{{"ticks around exclusions", strings.Join(around, "; ")}})
 	}
-	p.Effect.Next = ticks.next(12)
-	if len(p.Effect.Next) == 0 && !preview.Next.IsZero() {
-		p.Effect.Next = []time.Time{preview.Next}
-	}
+	p.Effect.Next = preview.Upcoming
 	if !exists || set["timeout"] == nil && set["overlap"] == nil {
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/ai/stat"
@@ -70,8 +71,9 @@ type Effect struct {
 	Before *stat.Outcome `json:"before,omitempty"`
 	After  *stat.Outcome `json:"after,omitempty"` // last week's ticks, simulated with the change
 
-	// Retry describes the plan of a retry when it was proposed: any refusal, and whether
-	// each step of a workflow is kept, resumed or repeated. A long plan is cut short.
+	// Retry describes the plan of a retry when it was proposed: any refusal, any outdated
+	// option, and whether each step of a workflow is kept, resumed or repeated. A long plan is
+	// cut short.
 	Retry []string `json:"retry,omitempty"`
 
 	// Count is the number of schedules that an [Action] with a filter changes, and Sample
@@ -86,6 +88,10 @@ type Entry struct {
 	Time time.Time `json:"time"`
 	By   string    `json:"by"`
 	What string    `json:"what"`
+
+	// Failed marks the outcome of an [Action] that failed, at least in part. Its proposal is
+	// [Kept] nevertheless, because an action is attempted only once.
+	Failed bool `json:"failed,omitzero"`
 }
 
 // A Draft is the input of [Advisor.Propose].
@@ -126,6 +132,14 @@ func (p *Proposal) digest() string {
 
 // hasFilter reports whether p pauses or resumes schedules by filter.
 func (p *Proposal) hasFilter() bool { return p.Action != nil && p.Action.Filter != nil }
+
+// failure returns the outcome of p's action if that failed, or else "".
+func (p *Proposal) failure() string {
+	if i := slices.IndexFunc(p.Log, func(e Entry) bool { return e.Failed }); i >= 0 {
+		return p.Log[i].What
+	}
+	return ""
+}
 
 // isPending reports whether p awaits review, or is being applied or monitored.
 func (p *Proposal) isPending() bool { return p.State == Open || p.State == Watched }

@@ -157,13 +157,19 @@ func (ps *proposalStore) getOpen(ctx context.Context, id, by string) (r records.
 // write stores a proposal and appends an event to its history. It fails if the
 // proposal was modified after it was read.
 func (ps *proposalStore) write(ctx context.Context, r records.Record[Proposal], by, what string) (records.Record[Proposal], error) {
-	r.Value.Log = append(slices.Clip(r.Value.Log), Entry{time.Now().UTC().Round(0), by, what})
+	return ps.writeEntry(ctx, r, Entry{By: by, What: what})
+}
+
+// writeEntry stores r with one more entry in its log, whose time it sets.
+func (ps *proposalStore) writeEntry(ctx context.Context, r records.Record[Proposal], e Entry) (records.Record[Proposal], error) {
+	e.Time = time.Now().UTC().Round(0)
+	r.Value.Log = append(slices.Clip(r.Value.Log), e)
 	version, err := ps.records.Put(ctx, r.Key, r.Value, r.Version)
 	if err != nil {
 		return r, err
 	}
 	r.Version = version
-	ps.logUpdate(ctx, &r.Value, by, what)
+	ps.logUpdate(ctx, &r.Value, e.By, e.What)
 	return r, nil
 }
 

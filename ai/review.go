@@ -178,7 +178,7 @@ func (rv *proposalReviewer) apply(ctx context.Context, r records.Record[Proposal
 		}
 		ctx, cancel := detach(ctx)
 		defer cancel()
-		r, err = rv.proposals.write(ctx, r, by, rv.redact.excerpt(what, maxWhy))
+		r, err = rv.proposals.writeEntry(ctx, r, Entry{By: by, What: rv.redact.excerpt(what, maxWhy), Failed: opErr != nil})
 		return r.Value, errors.Join(opErr, err)
 	}
 

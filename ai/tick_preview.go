@@ -10,21 +10,36 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// A tickPreview computes the future ticks of a stored or proposed schedule. It has none for
+// storedTicks returns up to n of the next ticks of a stored schedule.
+func storedTicks(ctx context.Context, sched *scheduler.Scheduler, sc *scheduler.Schedule, n int) []time.Time {
+	if sc.Next.IsZero() {
+		return nil
+	}
+	unchanged, _, err := sched.PreviewSchedule(ctx, sc.ID, 0, json.RawMessage("{}"))
+	if err != nil || len(unchanged.Upcoming) == 0 { // as for a trigger that this node lacks
+		return []time.Time{sc.Next}
+	}
+	return unchanged.Upcoming[:min(len(unchanged.Upcoming), n)]
+}
+
+// A tickPreview finds the ticks around the exclusions of a previewed schedule. It has none for
 // a custom trigger.
 type tickPreview struct {
+	first   time.Time // the scheduler decides it, since the trigger does not show all that it skips
 	trigger scheduler.Trigger
-	except  json.RawMessage // nil for an interval, whose ticks depend on when it starts
+	except  json.RawMessage // nil if there is nothing to find
 }
 
 // previewTicks replaces the named calendars of sc with their contents, since
 // [scheduler.Trigger.Next] cannot look them up.
 func previewTicks(ctx context.Context, sched *scheduler.Scheduler, sc *scheduler.Schedule) tickPreview {
 	fields, named := fieldsOf(sc.Definition()), false
-	p := tickPreview{trigger: sc.Trigger}
-	if fields["every"] == nil && fields["after"] == nil {
-		p.except = fields["except"]
+	isCalendarBased := fields["every"] == nil && fields["after"] == nil && fields["custom"] == nil // an interval's ticks depend on when it starts
+	if !isCalendarBased || len(sc.Upcoming) == 0 || fields["except"] == nil {
+		return tickPreview{}
 	}
+
+	p := tickPreview{first: sc.Upcoming[0], trigger: sc.Trigger, except: fields["except"]}
 	for _, name := range []string{"except", "working_days"} {
 		var entries, expanded []json.RawMessage
 		_ = json.Unmarshal(fields[name], &entries) // the field may be absent
@@ -68,21 +83,15 @@ func calendarEntries(ctx context.Context, sched *scheduler.Scheduler, entry json
 	return []json.RawMessage{entry}, false
 }
 
-func (p tickPreview) next(n int) []time.Time {
-	ticks, _ := p.trigger.Next(time.Now(), n)
-	return ticks
-}
-
 // aroundExclusions returns "last tick → next tick" for the first few future dates and ranges
 // that are excluded. It prefers those that the earlier list of exclusions lacks.
 func (p tickPreview) aroundExclusions(earlier json.RawMessage) (gaps []string) {
 	const maxGaps, maxExamined = 3, 100
-	first := p.next(1)
-	if len(first) == 0 {
+	if p.except == nil {
 		return nil
 	}
 
-	ends, old := exclusionEnds(p.except, first[0].Location()), exclusionEnds(earlier, first[0].Location())
+	ends, old := exclusionEnds(p.except, p.first.Location()), exclusionEnds(earlier, p.first.Location())
 	added := slices.DeleteFunc(slices.Clone(ends), func(t time.Time) bool {
 		_, found := slices.BinarySearchFunc(old, t, time.Time.Compare)
 		return found
@@ -91,7 +100,7 @@ func (p tickPreview) aroundExclusions(earlier json.RawMessage) (gaps []string) {
 		ends = added
 	}
 	for _, end := range ends[:min(len(ends), maxExamined)] {
-		before, after := p.ticksAround(first[0], end)
+		before, after := p.ticksAround(p.first, end)
 		gaps = slices.Compact(append(gaps, cmp.Or(before, "now")+" → "+cmp.Or(after, "none")))
 		if len(gaps) == maxGaps {
 			break

@@ -174,7 +174,7 @@ func schemaOf(t reflect.Type) json.RawMessage {
 			p["type"] = "integer"
 		case reflect.TypeFor[bool](), reflect.TypeFor[*bool]():
 			p["type"] = "boolean"
-		case reflect.TypeFor[json.RawMessage]():
+		case reflect.TypeFor[json.RawMessage](), reflect.TypeFor[map[string]string]():
 			p["type"] = "object"
 		case reflect.TypeFor[[]string](), reflect.TypeFor[[]scheduler.RunID]():
 			p = map[string]any{"type": "array", "items": p}

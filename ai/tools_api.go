@@ -18,7 +18,7 @@ import (
 )
 
 const readAPIAbout = "Read the console's API. Paths: tasks (descriptions, parameters), nodes (workers, labels, health), sites, objectives, " +
-	"audit?target= (who changed or paused what), queues/{name} (when a backlog clears, tripped keys), " +
+	"audit?target= (who changed or paused what), queues/{name} (when a backlog clears, tripped or blocked keys), " +
 	"forecast?schedules=50&from=&to= (what will start), runs?parent={id} (steps), runs/{id}/retry-plan, runs/{id}/log. An empty path lists more."
 
 // An apiRoute is a route of the HTTP API that the tool read_api serves.
@@ -153,7 +153,7 @@ func (ts *toolset) readAPI(ctx context.Context, c Caller, in struct {
 			result["total_"+name] = len(page)
 		}
 		if next < len(list) {
-			result["more_"+name] = fmt.Sprintf("set match, or call again with offset %d before following any cursor", next)
+			result["more_"+name] = fmt.Sprintf("set match, or call again with offset %d before following any cursor", next) + describeFailures(list[next:])
 		}
 	}
 	return result, nil
@@ -181,6 +181,10 @@ func (r *apiRoute) partialNote(result map[string]any, match string) string {
 }
 
 func omitsItems(result map[string]any) bool {
+	blocked, _ := result["blocked"].([]any)
+	if len(blocked) > 0 && fmt.Sprint(result["blocked_keys"]) != strconv.Itoa(len(blocked)) {
+		return true
+	}
 	return result["omitted"] != nil || result["truncated"] != nil || result["tripped_omitted"] != nil
 }
 
@@ -237,10 +241,7 @@ func resolveAPIPath(text, site string) (route apiRoute, target string, _ error) 
 	return route, u.EscapedPath()[1:] + "?" + query.Encode(), nil
 }
 
-const (
-	maxPageBytes   = 4 << 10 // per list, exceeded by at most one item
-	maxNestedItems = 30
-)
+const maxPageBytes = 4 << 10 // per list, exceeded by at most one item
 
 // pageOf returns the matching items from list[offset:] that fit a page, and the next offset.
 func (ts *toolset) pageOf(list []any, match string, offset int) (page []any, next int) {
@@ -260,27 +261,4 @@ func (ts *toolset) pageOf(list []any, match string, offset int) (page []any, nex
 		page, size = append(page, item), size+len(encoded)
 	}
 	return page, next
-}
-
-// shortenLists replaces the middle of each long list in decoded JSON with a count, in place.
-// Either end may hold the newest items. It also drops health reasons, which repeat the problems.
-func shortenLists(v any) any {
-	switch v := v.(type) {
-	case map[string]any:
-		if v["problems"] != nil {
-			delete(v, "reasons")
-		}
-		for name, value := range v {
-			v[name] = shortenLists(value)
-		}
-	case []any:
-		if len(v) > maxNestedItems {
-			v = slices.Replace(v, maxNestedItems/2, len(v)-maxNestedItems/2, any(fmt.Sprintf("%d more omitted", len(v)-maxNestedItems)))
-		}
-		for i := range v {
-			v[i] = shortenLists(v[i])
-		}
-		return v
-	}
-	return v
 }

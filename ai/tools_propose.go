@@ -93,7 +93,7 @@ func (ts *toolset) proposeAction(ctx context.Context, c Caller, in struct {
 	Filter   json.RawMessage   `json:"filter,omitzero" about:"to pause or resume up to 5000 schedules, always with approval: prefix, text, and lists tasks, tenants, queues, except (IDs), except_tenants"`
 	Runs     []scheduler.RunID `json:"runs,omitzero" about:"100 at most"`
 	Task     string            `json:"task,omitzero" about:"to change its stored runs, always with approval"`
-	Options  json.RawMessage   `json:"options,omitzero" about:"new values, or from_task: a list such as timeout, retry"`
+	Options  json.RawMessage   `json:"options,omitzero" about:"for change, or to apply before a retry: new values, or from_task: a list such as timeout, retry"`
 	From     time.Time         `json:"from,omitzero" about:"backfill range"`
 	To       time.Time         `json:"to,omitzero"`
 	Why      string            `json:"why"`

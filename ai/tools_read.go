@@ -264,6 +264,7 @@ type scheduleDetail struct {
 	Version    int               `json:"version"`
 	When       string            `json:"when"`
 	Definition json.RawMessage   `json:"definition"`
+	Tasks      []Fact            `json:"task_descriptions,omitempty"`
 	Next       []time.Time       `json:"next,omitempty"`
 	LastWeek   []Fact            `json:"last_week,omitempty"`
 	Changed    []string          `json:"changed,omitempty"`
@@ -279,9 +280,7 @@ func (ts *toolset) getSchedule(ctx context.Context, c Caller, in struct {
 		return nil, err
 	}
 	s := scheduleDetail{Version: sc.Version, When: sc.Trigger.Describe(), Definition: ts.withoutInput(effectiveDefinition(&sc))}
-	if !sc.Paused {
-		s.Next = previewTicks(ctx, ts.sched, &sc).next(5)
-	}
+	s.Next, s.Tasks = storedTicks(ctx, ts.sched, &sc, 5), ts.describeTasks(ctx, c, &sc)
 	if s.LastWeek, err = ts.visibleTickOutcomes(ctx, c, in.ID, time.Now().Add(-lastWeek), time.Now()); err != nil {
 		return nil, err
 	}
@@ -303,6 +302,30 @@ func (ts *toolset) getSchedule(ctx context.Context, c Caller, in struct {
 		s.Audit = append(s.Audit, change)
 	}
 	return s, err
+}
+
+// describeTasks returns the descriptions of the task of sc, or of its steps' tasks. Only commands
+// have one, and a caller who is restricted to a tenant may not read it.
+func (ts *toolset) describeTasks(ctx context.Context, c Caller, sc *scheduler.Schedule) (descriptions []Fact) {
+	const maxTasks, maxDescription = 10, 1000
+	var definition struct{ Steps []struct{ Task string } }
+	_ = json.Unmarshal(sc.Definition(), &definition) // always valid
+	names := []string{sc.Task}
+	for _, step := range definition.Steps {
+		names = append(names, step.Task)
+	}
+	names = slices.DeleteFunc(names, func(name string) bool { return name == "" || name == stepsTask })
+	slices.Sort(names)
+	names = slices.Compact(names)
+
+	for _, name := range names[:min(len(names), maxTasks)] {
+		var command struct{ Description string }
+		_ = ts.console.get(ctx, consoleAccess{Caller: c, readInput: true}, "tasks/"+url.PathEscape(name)+"/command", &command) // it is optional
+		if command.Description != "" {
+			descriptions = append(descriptions, Fact{name, ts.redact.excerpt(command.Description, maxDescription)})
+		}
+	}
+	return descriptions
 }
 
 // withoutInput removes task inputs from a schedule definition unless
@@ -372,10 +395,17 @@ type runSummary struct {
 	Error    string          `json:"error,omitzero"`
 	Earlier  string          `json:"earlier,omitzero"` // how the attempt before a success ended
 	Reason   string          `json:"reason,omitzero"`  // if a site holds the run
+
+	Key       string            `json:"key,omitzero"`
+	UniqueKey string            `json:"unique_key,omitzero"`
+	Meta      map[string]string `json:"meta,omitempty"`
+	Debounced bool              `json:"debounced,omitzero"` // further calls can postpone Due
 }
 
 func (ts *toolset) summarizeRun(r *scheduler.Run) runSummary {
 	line := runSummary{ID: r.ID, Task: r.Task, Tenant: r.Tenant, State: r.State.String(), Attempts: max(r.Attempt, r.SiteAttempt), Asked: r.ID.Time()}
+	line.Key, line.UniqueKey, line.Meta = r.Key, r.UniqueKey, r.Meta
+	line.Debounced = r.DebounceKey != "" && r.State == scheduler.Scheduled && r.Attempt == 0
 	if r.Task == stepsTask {
 		line.Schedule = r.Schedule
 	}
@@ -408,11 +438,15 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 	From     time.Time `json:"from,omitzero"`
 	To       time.Time `json:"to,omitzero"`
 	Limit    int       `json:"limit,omitzero" about:"50 at most"`
+
+	Key       string            `json:"key,omitzero"`
+	UniqueKey string            `json:"unique_key,omitzero"`
+	Meta      map[string]string `json:"meta,omitzero"`
 },
 ) (any, error) {
 	f := c.restrict(scheduler.RunFilter{
 		Tasks: only(in.Task), Queues: only(in.Queue), Workers: only(in.Worker), Schedule: in.Schedule, From: in.From, To: in.To,
-		Tenants: only(in.Tenant),
+		Tenants: only(in.Tenant), Key: in.Key, UniqueKey: in.UniqueKey, Meta: in.Meta,
 	})
 	if c.Tenant != "" && in.Tenant != "" && in.Tenant != c.Tenant {
 		return nil, fmt.Errorf("the caller is restricted to tenant %q: %w", c.Tenant, scheduler.ErrInvalid)
@@ -436,7 +470,8 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 	f.Limit = pageSize(in.Limit, 20)
 	var p struct {
 		resultPage[runSummary]
-		Counts map[string]int `json:"counts"`
+		Counts   map[string]int `json:"counts"`
+		Warnings []string       `json:"warnings,omitempty"`
 	}
 	p.List, p.Counts = []runSummary{}, make(map[string]int)
 	all := 0
@@ -445,6 +480,13 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 		all += n.N
 	}
 	p.Total = &all
+	if all == 0 {
+		if p.Warnings, err = ts.unknownNames(ctx, c, &f); err != nil {
+			return nil, err
+		}
+	}
+
+	unlistedFailures := p.Counts[scheduler.Failed.String()]
 	running := make(map[scheduler.RunID]string) // their workers
 	detailed := make(map[string]bool)           // by cause; repeating the detail would fill the context window
 	for r, err := range ts.sched.Runs(ctx, f) {
@@ -458,6 +500,9 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 		if r.State == scheduler.Running {
 			running[r.ID] = r.Worker
 		}
+		if r.State == scheduler.Failed {
+			unlistedFailures--
+		}
 		p.List = append(p.List, line)
 	}
 	if err := ts.addSiteReasons(ctx, c, p.List, running); err != nil {
@@ -465,8 +510,27 @@ func (ts *toolset) listRuns(ctx context.Context, c Caller, in struct {
 	}
 	if left := all - len(p.List); left > 0 {
 		p.More = fmt.Sprintf("%s more match; narrow the range with from and to", formatCount(left))
+		if unlistedFailures > 0 && len(p.Counts) > 1 {
+			p.More = fmt.Sprintf("%s more match, including %s failed; set states, or narrow the range with from and to", formatCount(left), formatCount(unlistedFailures))
+		}
 	}
 	return p, nil
+}
+
+// unknownNames returns the HTTP API's warnings about the names in f.
+func (ts *toolset) unknownNames(ctx context.Context, c Caller, f *scheduler.RunFilter) (warnings []string, _ error) {
+	query := url.Values{"task_exact": f.Tasks, "queue_exact": f.Queues, "worker_exact": f.Workers, "tenant_exact": f.Tenants, "schedule": only(f.Schedule)}
+	if query.Encode() == "" {
+		return nil, nil
+	}
+	query.Set("from", time.Now().Format(time.RFC3339Nano)) // the runs are not needed
+
+	var page struct{ Warnings []console.Warning }
+	err := ts.console.get(ctx, consoleAccess{Caller: c}, "runs?"+query.Encode(), &page)
+	for _, w := range page.Warnings {
+		warnings = append(warnings, w.Text)
+	}
+	return warnings, err
 }
 
 const breakerCloses = "when a probe run succeeds; a probe starts after 10s, and each failure doubles that, up to max_pause (default 10m); with on_retry_after, probes start once the delay that a handler returned has passed, which is normal operation; resuming the queue closes it at once"
@@ -516,6 +580,7 @@ func (ts *toolset) getRun(ctx context.Context, c Caller, in struct {
 		}
 		out.Log = append(out.Log, ts.redact.excerpt(line.Text, 500))
 	}
+	condenseExplanation(&out.Explanation)
 	return out, nil
 }
 
@@ -660,6 +725,7 @@ type scheduleCheckResult struct {
 	Around   []string    `json:"around_exclusions,omitempty"`
 	Changes  []Change    `json:"changes,omitempty"`
 	Findings []string    `json:"findings,omitempty"`
+	Tasks    []Fact      `json:"task_descriptions,omitempty"`
 }
 
 func (ts *toolset) checkSchedule(ctx context.Context, c Caller, in struct {
@@ -693,8 +759,8 @@ func (ts *toolset) checkSchedule(ctx context.Context, c Caller, in struct {
 	if out.Changes, err = diffDefinitions(before, ts.withoutInput(effectiveDefinition(&preview))); err != nil {
 		return nil, err
 	}
-	ticks := previewTicks(ctx, ts.sched, &preview)
-	out.Next, out.Around = ticks.next(12), ticks.aroundExclusions(before["except"])
+	out.Next, out.Around = preview.Upcoming, previewTicks(ctx, ts.sched, &preview).aroundExclusions(before["except"])
+	out.Tasks = ts.describeTasks(ctx, c, &preview)
 	return out, nil
 }
 
@@ -742,7 +808,8 @@ func (ts *toolset) listProposals(ctx context.Context, c Caller, in struct {
 		Do       string   `json:"do,omitzero"`
 		Changes  []Change `json:"changes,omitempty"`
 		Author   string   `json:"author"`
-		Total    int      `json:"total,omitzero"` // on the first item, since the result is an array
+		Failed   string   `json:"failed,omitzero"` // the outcome of an action that failed, at least in part
+		Total    int      `json:"total,omitzero"`  // on the first item, since the result is an array
 	}
 	list, total := []proposalSummary{}, 0
 	for p, err := range ts.proposals.list(ctx) {
@@ -754,7 +821,7 @@ func (ts *toolset) listProposals(ctx context.Context, c Caller, in struct {
 		}
 		total++
 		if total <= pageSize(in.Limit, 20) {
-			list = append(list, proposalSummary{p.ID, p.State, p.Schedule, cmp.Or(p.Action, &Action{}).Do, ts.redactProposal(c, p).Changes, p.Author, 0})
+			list = append(list, proposalSummary{p.ID, p.State, p.Schedule, cmp.Or(p.Action, &Action{}).Do, ts.redactProposal(c, p).Changes, p.Author, truncateText(p.failure(), 200), 0})
 		}
 		list[0].Total = total
 	}
