@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -189,12 +190,24 @@ func (op *bulkOperation) batchSize() int {
 	}
 }
 
+// warnOfPeriod adds the warning of one retry, unless the operation has it already.
+func (op *bulkOperation) warnOfPeriod(text string) {
+	op.mu.Lock()
+	defer op.mu.Unlock()
+	var warnings warningCollector
+	if op.state.Warnings != nil {
+		warnings.list = slices.Clone(*op.state.Warnings) // snapshots share it
+	}
+	warnings.add(periodWarning, text)
+	op.state.Warnings = &warnings.list
+}
+
 // change applies the operation's action to a batch of runs, and returns how many changed.
 func (b *bulkOperationRunner) change(op *bulkOperation, ids []store.RunID) (int, error) {
 	if op.state.Action == "delete" {
 		return internals.Node(b.sched).Runs.DeleteBatch(op.ctx, ids, op.noteUnreadable)
 	}
-	return node.ChangeBatch(op.ctx, ids, func(ctx context.Context, run store.RunID) error {
+	return node.ChangeBatch(node.WithPeriodWarnings(op.ctx, op.warnOfPeriod), ids, func(ctx context.Context, run store.RunID) error {
 		id := scheduler.RunID(run)
 		err := bulkActions[op.state.Action].apply(b.sched, ctx, id)
 		if err == nil && op.state.Action == "retry" {

@@ -23,15 +23,18 @@ type resolveRequest struct {
 type resolvedRun struct {
 	Run       Run  `json:"run"`
 	Continued bool `json:"continued"` // the run is a step, and its workflow was retried; if not, see that workflow's retry-plan
+
+	Warnings []Warning `json:"warnings,omitempty"`
 }
 
 func (h *runHTTPHandler) resolve(q *apiRequest, in resolveInput) (resolvedRun, error) {
 	if err := h.authorizeEnclosing(q, in.run); err != nil {
 		return resolvedRun{}, err
 	}
-	continued, err := h.sched.Resolve(q.ctx(), in.ID, in.Body.Result)
+	warnings := warningCollector{q: q, sched: h.sched}
+	continued, err := h.sched.Resolve(warnings.checkPeriod(), in.ID, in.Body.Result)
 	run, err := reloadRun(q, h.sched, in.ID, err)
-	return resolvedRun{run, continued}, err
+	return resolvedRun{run, continued, warnings.list}, err
 }
 
 // authorizeEnclosing checks the caller's access to the workflows that resolving a step

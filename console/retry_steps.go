@@ -16,7 +16,10 @@ func (h *runHTTPHandler) retrySteps(q *apiRequest, in retryStepsInput) (Run, err
 	if err := h.checkStepsInScope(q, in.Body.Steps); err != nil {
 		return Run{}, err
 	}
-	return reloadRun(q, h.sched, in.ID, h.sched.RetrySteps(q.ctx(), in.ID, in.Body.Steps...))
+	warnings := warningCollector{q: q, sched: h.sched}
+	run, err := reloadRun(q, h.sched, in.ID, h.sched.RetrySteps(warnings.checkPeriod(), in.ID, in.Body.Steps...))
+	run.Warnings = warnings.list
+	return run, err
 }
 
 // checkStepsInScope returns an error unless the caller may see all the steps, which can

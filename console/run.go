@@ -83,10 +83,12 @@ func reloadRun(q *apiRequest, sched *scheduler.Scheduler, id scheduler.RunID, er
 
 func (h *runHTTPHandler) retry(q *apiRequest, in runPathParams) (Run, error) {
 	outdated := findOutdated(q.ctx(), h.sched, q.scope, in.run.ID, "") // the retry resets some of the evidence
-	run, err := reloadRun(q, h.sched, in.ID, h.sched.RetryNow(q.ctx(), in.ID))
+	warnings := warningCollector{q: q, sched: h.sched}
 	if outdated != nil {
-		run.Warnings = []Warning{{outdatedWarning, maskText(outdated.ForRun())}}
+		warnings.add(outdatedWarning, maskText(outdated.ForRun()))
 	}
+	run, err := reloadRun(q, h.sched, in.ID, h.sched.RetryNow(warnings.checkPeriod(), in.ID))
+	run.Warnings = warnings.list
 	return run, err
 }
 

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/suggest"
 )
@@ -41,6 +43,14 @@ func (w *warningCollector) addAll(list []reconcile.Warning) {
 	for _, warning := range list {
 		w.add(warning.Kind, warning.Text)
 	}
+}
+
+// periodWarning is the kind of a warning that a scheduled run's period is processed twice.
+const periodWarning = "period_repeated"
+
+// checkPeriod returns the context for one retry or Resolve, whose warning it adds.
+func (w *warningCollector) checkPeriod() context.Context {
+	return node.WithPeriodWarnings(w.q.ctx(), func(text string) { w.add(periodWarning, text) })
 }
 
 // checkQueue warns of a queue that does not exist. Call it before the write creates it.

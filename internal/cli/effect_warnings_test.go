@@ -2,6 +2,7 @@ package cli_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -111,4 +112,24 @@ func TestEffectWarnings_MoveLeavesActiveKey(t *testing.T) {
 			sh.run("runs change -y --to-queue default "+args, 0, untilWarning+"Warning: "+warning+`\n\z`)
 		}
 	})
+}
+
+func TestEffectWarnings_PeriodIsRepeated(t *testing.T) {
+	export := scheduler.NewJob[string]("export", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
+	repaired := apitest.Epoch.Add(210 * time.Second)
+	withServer(t, func(sh *shell) {
+		time.Sleep(time.Until(repaired.Add(time.Minute)))
+		failed := apitest.Collect(sh.T, sh.sched.Runs(sh.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}))
+		retried, resolved := fmt.Sprintf(message.UsageRetryRepeatsPeriod, "export"), fmt.Sprintf(message.UsageResolveLeavesPeriod, "export")
+
+		sh.run(fmt.Sprintf("runs resolve -y %v", failed[0].ID), 0, "Warning: "+resolved)
+		sh.run(fmt.Sprintf("runs retry -y %v", failed[1].ID), 0, "Warning: "+retried)
+		sh.run("runs retry -y --task export", 0, "Warning: "+retried)
+		sh.wantEffectWarnings(resolved, retried)
+	}, scheduler.WithSchedule("export", scheduler.Cron("* * * * *"), export.With("")), scheduler.WithFunc(export, func(context.Context, string) error {
+		if time.Now().Before(repaired) {
+			return errors.New("the archive is offline")
+		}
+		return nil
+	}))
 }

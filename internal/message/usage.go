@@ -50,3 +50,10 @@ const (
 	UsageZeroDelay        = "a run of task %q used up its attempts without waiting, because its handler asked for a retry with no delay (RetryAfter): if the delay is missing or in the past, return a plain error or a positive delay"
 	UsageRetriesPileUp    = "schedule %q allows overlap, and starts more runs while %d or more are being retried: limit its runs to one attempt, or set its overlap policy to skip"
 )
+
+// Warnings about calls that leave a schedule or its period as they are.
+const (
+	UsageStillActive         = "schedule %q was set as paused but stays active, because Paused (paused) applies only to a new schedule: pause it with PauseSchedule, a client's Pause or escapement schedules pause"
+	UsageRetryRepeatsPeriod  = "a retried run of schedule %q shares its period with another run, so a handler that uses Since or Period processes it twice: for such a handler, cancel the retry and leave a failed period to the next run, or start that with RunNow"
+	UsageResolveLeavesPeriod = "the period of a resolved run of schedule %q also belongs to its next successful run, because Resolve does not advance Since: if its handler uses Since or Period and the work is done, pause the schedule until the handler skips that work, and check whether a later run has repeated it"
+)

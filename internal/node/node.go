@@ -118,7 +118,7 @@ func New(cfg Config) (*Node, error) {
 	n.SiteCalls = &SiteCalls{peers: n.Peers}
 	n.Objectives = newObjectiveService(r)
 	n.trouble = &troubleMonitor{replica: r, sites: n.Sites, peers: n.Peers, log: n.log, applied: make(chan struct{}, 1)}
-	n.Runs = &RunService{RunReader: r.Runs(), replica: r, peers: n.Peers, waiters: n.waiters, deadlocks: newDeadlockDetector(r, n.Peers, cfg.Usage), sites: n.Sites, trouble: n.trouble, tel: tel}
+	n.Runs = &RunService{RunReader: r.Runs(), replica: r, peers: n.Peers, waiters: n.waiters, deadlocks: newDeadlockDetector(r, n.Peers, cfg.Usage), sites: n.Sites, trouble: n.trouble, tel: tel, usage: cfg.Usage}
 	n.Workflows = workflowops.New(r, n.Runs, n.Peers, cfg.Codec)
 	n.logs = &runLogService{replica: r, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}
 	n.RemoteWorkers = &RemoteWorkerService{replica: r, runs: n.Runs, permits: n.permits, maxPayload: cfg.MaxPayload}

@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/threshold"
+	"github.com/escapement-go/scheduler/internal/usage"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -30,6 +31,7 @@ type RunService struct {
 	retryAfter retryAfterEstimator
 	ids        IDGenerator
 	tel        *telemetry.Telemetry
+	usage      *usage.Reporter
 
 	retryWarnings sync.Map // by task, the last minute in which [RunService.NoteRetry] logged
 }

@@ -861,6 +861,7 @@ export type ResolveRequest = {
 export type ResolvedRun = {
   continued: boolean;
   run: Run;
+  warnings?: Array<Warning>;
 };
 
 export type RetryOutcomes = {

@@ -25,8 +25,12 @@ func (r *Service) Resolve(ctx context.Context, id store.RunID, encode func(*stor
 		id = run.ID
 	}
 	run, workflow, err := r.storeResolution(ctx, id, encode)
-	if err != nil || workflow == nil || run.Step.When != store.StepNow {
+	if err != nil {
 		return false, err
+	}
+	r.runner.NoteResolved(ctx, run)
+	if workflow == nil || run.Step.When != store.StepNow {
+		return false, nil
 	}
 
 	if continued, err = r.continueAfter(ctx, workflow, id); err != nil {

@@ -69,12 +69,22 @@ func (r *Service) proposeRetry(ctx context.Context, id store.RunID) error {
 			}
 		}
 
-		err = r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &c})
+		err = r.callRetry(ctx, run, &c)
 		if errors.Is(err, store.ErrNotFound) || errors.Is(err, nodeerr.ErrOutdated) {
 			continue // the read is stale
 		}
 		return err
 	}
+}
+
+// callRetry commits the retry c of run.
+func (r *Service) callRetry(ctx context.Context, run *store.Run, c *store.RunCommand) error {
+	retried := r.runner.WatchRetry(ctx, run)
+	err := r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: c})
+	if err == nil {
+		retried()
+	}
+	return err
 }
 
 // FinishedRunCommand returns a command for changing a finished run. The command includes

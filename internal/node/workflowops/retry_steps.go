@@ -30,7 +30,7 @@ func (r *Service) RetrySteps(ctx context.Context, id store.RunID, steps []store.
 		if c.Row, err = r.withForcedSteps(c.Row, forced); err != nil {
 			return err
 		}
-		if err := r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &c}); !errors.Is(err, nodeerr.ErrOutdated) {
+		if err := r.callRetry(ctx, run, &c); !errors.Is(err, nodeerr.ErrOutdated) {
 			return err
 		}
 	}

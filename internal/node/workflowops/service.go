@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A Runner enqueues and awaits runs of any kind, and warns of a retry that cannot help.
+// A Runner enqueues and awaits runs of any kind, and warns of the effects of a retry or Resolve.
 type Runner interface {
 	Enqueue(ctx context.Context, task string, e *store.Enqueue) error
 	PrepareStart(ctx context.Context, task string, e *store.Enqueue) (*store.Enqueue, error)
@@ -18,6 +18,8 @@ type Runner interface {
 	AwaitUntil(ctx context.Context, id store.RunID, stop <-chan time.Time) (*store.Run, error)
 	NoteRejection(ctx context.Context, task string, err error)
 	NoteRetry(ctx context.Context, run *store.Run)
+	WatchRetry(ctx context.Context, run *store.Run) (retried func())
+	NoteResolved(ctx context.Context, run *store.Run)
 }
 
 // A Leader lists the workers that match a broadcast.

@@ -1,0 +1,56 @@
+package node
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/usage"
+	"github.com/escapement-go/scheduler/store"
+)
+
+type periodWarningKey struct{}
+
+// WithPeriodWarnings returns a context in which a retry or Resolve passes its warning about a
+// period to report, even if the node has logged it before. A bulk call may do so concurrently.
+func WithPeriodWarnings(ctx context.Context, report func(text string)) context.Context {
+	return context.WithValue(ctx, periodWarningKey{}, report)
+}
+
+// WatchRetry is called before run is retried, and its result once that has succeeded. The result
+// warns if a scheduled run's period is thereby processed twice.
+func (r *RunService) WatchRetry(ctx context.Context, run *store.Run) (retried func()) {
+	if !run.State.Final() || run.More == nil || run.More.Schedule == "" {
+		return func() {}
+	}
+	var repeats bool
+	r.replica.View(func(st *store.State) { repeats = usage.RepeatsPeriod(st, run) })
+
+	return func() {
+		// A bulk retry may have restarted another run meanwhile. Once this one has finished,
+		// the schedule's last success may be its own.
+		if !repeats && r.replica.AwaitOwnWrites(ctx) == nil {
+			r.replica.View(func(st *store.State) { repeats = st.LiveRun(run.ID) != nil && usage.RepeatsPeriod(st, run) })
+		}
+		if repeats {
+			r.warnOfPeriod(ctx, message.UsageRetryRepeatsPeriod, run)
+		}
+	}
+}
+
+// NoteResolved warns if another run processes the period of run, which has just been resolved.
+func (r *RunService) NoteResolved(ctx context.Context, run *store.Run) {
+	var leaves bool
+	r.replica.View(func(st *store.State) { leaves = usage.LeavesPeriod(st, run) })
+	if leaves {
+		r.warnOfPeriod(ctx, message.UsageResolveLeavesPeriod, run)
+	}
+}
+
+func (r *RunService) warnOfPeriod(ctx context.Context, format string, run *store.Run) {
+	schedule := run.More.Schedule
+	r.usage.Effect(schedule, format, schedule)
+	if report, ok := ctx.Value(periodWarningKey{}).(func(string)); ok {
+		report(fmt.Sprintf(format, schedule))
+	}
+}
