@@ -243,7 +243,7 @@ func (c *schedulerConfig) declarations() *reconcile.Config {
 		App: c.App, Generation: c.Generation, Prune: c.prune, Zone: c.zone, MaxPayload: c.MaxPayload,
 		Schedules: c.schedules, File: c.scheduleFile, Sources: c.sources, StrictFiles: c.strictFiles, Calendars: c.calendars,
 		Queues: c.Queues, Tenants: c.Tenants, Authoritative: c.hasAuthoritativeFiles(),
-		AppliesChanges: c.Edition.Has(edition.DeclaredChanges),
+		AppliesChanges: c.Edition.Has(edition.DeclaredChanges), SkipsDrain: c.Edition.Has(edition.DrainIsOutage),
 		Task: func(name string) *reconcile.TaskDefaults {
 			strict := c.strictInputs
 			c := c.handlerSource(name)

@@ -102,7 +102,9 @@ func newReviewedDefinition(ctx context.Context, c Client, s ScheduleSpec) (*reco
 	if err != nil {
 		return d, err
 	}
-	return d, reviewCall(ctx, c, clientEdition(c), scheduledCall(s.Call, s.Options))
+	ed := clientEdition(c)
+	d.Schedule.SkipsDrain = ed.Has(edition.DrainIsOutage)
+	return d, reviewCall(ctx, c, ed, scheduledCall(s.Call, s.Options))
 }
 
 // reviewCalls is [reviewCall] for the calls of an enqueue.

@@ -302,6 +302,7 @@ func (a *timerQueue) auditAgainst(rebuilt *timerQueue, st *store.State) error {
 // trigger has not been evaluated. A failed evaluation is reported when it occurs.
 func (a *timerQueue) awaitsTrigger(sc *store.Schedule) bool {
 	_, parked := a.startup.parked[sc.Number]
+	parked = parked || a.returning.holds(sc) || a.drain.mayHold(sc)
 	return a.triggers.isCustom(sc) || a.triggers.rules[sc.Number].err != nil || len(sc.Waiting) > 0 && sc.Waiting[0].Since != 0 ||
 		parked || slices.ContainsFunc(a.held, func(h deferredTick) bool { return h.schedule == sc.ID })
 }

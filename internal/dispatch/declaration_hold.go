@@ -90,7 +90,7 @@ func (a *timerQueue) beginHold(e *logEntryBuilder) {
 // The put is rejected, the same entry decides the ticks, and the caller sends it again.
 func (a *timerQueue) catchUpBefore(e *logEntryBuilder, put *store.PutSchedule) {
 	a.beginHold(e)
-	if !a.startup.active {
+	if !a.startup.active && len(a.returning.waiting) == 0 {
 		return
 	}
 	def := &put.Schedule
@@ -101,10 +101,18 @@ func (a *timerQueue) catchUpBefore(e *logEntryBuilder, put *store.PutSchedule) {
 	if ignored := put.Again(sc) || def.App == sc.App && def.Gen < sc.Gen; ignored {
 		return
 	}
+	forWorker := a.returning.holds(sc)
+	if !forWorker && !a.startup.active {
+		return
+	}
 
 	put.Keep = true
 	if sc.Declared == 0 && put.Declared == 0 { // no deploy changes it, so it waits only for the order
 		def = sc
+	}
+	if forWorker {
+		a.returning.decideForPut(sc, def, e.elapsed)
+		return
 	}
 	a.startup.urgent[sc.Number] = def
 }

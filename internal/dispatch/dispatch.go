@@ -116,6 +116,7 @@ func (d *Dispatcher) Lead(st *store.State, leading bool) {
 	d.tracker.beginTerm(st, d.cfg.now().elapsed)
 	d.index.failures.byTask, d.trials.delayed = nil, nil
 	d.timers.throttle.nextCheck = 0 // the clock may differ between terms
+	d.timers.returning = workerHold{until: d.cfg.now().elapsed + maxDeclarationHold}
 	d.pruner.next = d.cfg.now().elapsed + pruneEvery
 	d.rebuildLocked(st, leading)
 	if leading {

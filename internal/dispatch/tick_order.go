@@ -82,7 +82,8 @@ func (a *timerQueue) startMadeUp(e *logEntryBuilder) {
 // backlog turns out differently, State.Apply rejects them, and its timer starts it as usual.
 func (a *timerQueue) startFirst(e *logEntryBuilder, t *store.TickCommand, limit int) {
 	sc := *e.st.Schedule(t.Schedule)
-	awaitsPut := a.startup.exempt[sc.Number] // which may bring another pace or overlap policy
+	held := a.returning.of(&sc)
+	awaitsPut := a.startup.exempt[sc.Number] || held != nil && held.replacement != nil // which may bring another pace or overlap policy
 	if len(sc.Waiting) > 0 || awaitsPut || a.triggers.isCustom(&sc) || !e.tickOrder.admits(e, &sc) {
 		return
 	}

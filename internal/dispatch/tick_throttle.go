@@ -201,18 +201,22 @@ func (a *timerQueue) resumeTicks(st *store.State) {
 	for _, b := range t.backlogs {
 		room := b.class.limit.Get() - t.pending[b.class]
 		for range min(room, len(b.ticks), maxTickChecks) {
-			tick := b.ticks.pop()
-			if a.schedules.armed(tick.number) != tick.due {
-				a.stale-- // the tick was decided or moved
-			} else if sc := numberedSchedule(st, tick.number); sc != nil {
-				a.setTick(st, store.Armed{ID: sc.ID, Number: sc.Number, Tick: tick.due, Clock: sc.Trigger.TickClock()})
-			}
+			a.resumeTick(st, b.ticks.pop())
 		}
 		if len(b.ticks) == 0 {
 			delete(t.byClass, b.class)
 		}
 	}
 	t.backlogs = slices.DeleteFunc(t.backlogs, func(b *tickBacklog) bool { return len(b.ticks) == 0 })
+}
+
+// resumeTick sets a timer again that was popped without a decision.
+func (a *timerQueue) resumeTick(st *store.State, tick tickTimer) {
+	if a.schedules.armed(tick.number) != tick.due {
+		a.stale-- // the tick was decided or moved
+	} else if sc := numberedSchedule(st, tick.number); sc != nil {
+		a.setTick(st, store.Armed{ID: sc.ID, Number: sc.Number, Tick: tick.due, Clock: sc.Trigger.TickClock()})
+	}
 }
 
 // dropTimers forgets the postponed ticks, before the timers of all schedules are set again.

@@ -83,6 +83,10 @@ func (a *timerQueue) tick(e *logEntryBuilder, number uint64, due int64) {
 		return
 	}
 
+	if a.holdForDrain(sc) || a.holdForWorker(e, sc) {
+		return
+	}
+
 	clock := sc.Trigger.TickClock()
 	if due > e.on(clock) && mayQueue(e.st, sc) {
 		// The previous run may still finish in time, so do not decide early.
@@ -174,7 +178,7 @@ func (a *timerQueue) decideBy(e *logEntryBuilder, rule CompiledTrigger, sc *stor
 	complete := *sc
 	complete.Spec = e.st.RunOptions(sc.Spec, e.elapsed)
 	queued := a.burst.delay(e.elapsed)
-	held := a.startup.delay(e.elapsed - queued)
+	held := max(a.startup.delay(e.elapsed-queued), a.returning.delay(sc))
 	if sc.MaxAge > 0 {
 		complete.MaxAge += min(held, math.MaxInt64-sc.MaxAge)
 	}

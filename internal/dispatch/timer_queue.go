@@ -42,6 +42,8 @@ type timerQueue struct {
 	burst       tickBurst
 	throttle    tickThrottle
 	startup     declarationHold
+	returning   workerHold
+	drain       drainHold
 	triggers    triggerCache
 	queries     pendingTriggerEvaluations
 
@@ -88,6 +90,8 @@ func (a *timerQueue) reset() {
 	a.throttle.dropTimers()
 	*a = timerQueue{
 		cfg: a.cfg, ready: a.ready, burst: a.burst, throttle: a.throttle, startup: a.startup,
+		returning: a.returning,
+		drain:     drainHold{active: a.drain.active},
 		expiries:  make(map[store.RunID]engine.Handle),
 		behindKey: make(behindKeyIndex),
 		schedules: make(scheduleTable),
@@ -132,6 +136,12 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 	}
 	if a.startup.active {
 		sleep = min(sleep, a.startup.until-now.elapsed)
+	}
+	if a.hasWorkerForHeld() {
+		sleep = min(sleep, 0)
+	}
+	if len(a.returning.waiting) > 0 {
+		sleep = min(sleep, a.returning.nextDue-now.elapsed)
 	}
 	if a.hold != nil {
 		sleep = min(sleep, a.hold.until-now.elapsed)
@@ -231,6 +241,7 @@ func (a *timerQueue) clear(now clockReading) {
 	}
 	a.ticks = tickLanes{}
 	a.throttle.dropTimers()
+	a.drain.ticks = nil
 	clear(a.expiries)
 	clear(a.behindKey)
 	a.deadlines = heldDeadlines{}
@@ -251,6 +262,8 @@ type queuedTickStartTimer struct {
 func (a *timerQueue) decide(e *logEntryBuilder) {
 	fresh := len(e.fresh)
 	released := a.updateHold(e)
+	a.updateWorkerHold(e)
+	a.updateDrainHold(e.st)
 	a.burst.pace(e, a.cfg.Flush)
 	if a.burst.last != 0 && e.elapsed >= a.burst.resumeAt && len(a.throttle.backlogs) == 0 {
 		e.b.Commands = slices.Grow(e.b.Commands, maxDecisions.Get()+1) // commands are large to copy
@@ -259,7 +272,7 @@ func (a *timerQueue) decide(e *logEntryBuilder) {
 	full = a.popTicks(e, len(starts)) || full
 	a.burst.update(e, full || len(a.throttle.backlogs) > 0)
 	a.decideHeld(e)
-	ordered := released || e.tickOrder.matters()
+	ordered := released || a.returning.released || e.tickOrder.matters()
 	if ordered {
 		a.startMadeUp(e)
 		e.fresh = e.fresh[:fresh] // the ready queue orders these runs, and a put can update them until they are leased

@@ -79,6 +79,9 @@ const (
 	// fail its takeover.
 	ViableStandby
 
+	// DrainIsOutage applies CatchUpNone to the ticks that come due while a leader drains.
+	DrainIsOutage
+
 	ruleCount
 )
 
@@ -104,6 +107,7 @@ var introduced = [ruleCount]Edition{
 	UnfinishedLines:           2027,
 	DetectedDeadlocks:         2027,
 	ViableStandby:             2027,
+	DrainIsOutage:             2027,
 }
 
 // An Edition is a frozen set of rules, named by a year.

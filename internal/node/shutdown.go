@@ -53,6 +53,7 @@ func (n *Node) stepDown(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stepDownTimeout)
 	defer cancel()
 	n.connector.stopServing()
+	n.dispatch.Drain()
 	if n.Replica.SingleNode() {
 		if n.worker.pool != nil {
 			_ = n.connector.retireSession(ctx, n.worker.session) // if the log has failed, the drain fails too

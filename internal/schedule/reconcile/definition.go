@@ -145,6 +145,10 @@ type Config struct {
 	// declaration replaces a calendar, and pauses or resumes a schedule.
 	AppliesChanges bool
 
+	// SkipsDrain is the rule edition.DrainIsOutage of that process, for its declarations and for
+	// edits of fields. A Go caller's definition has its own, in Schedule.SkipsDrain.
+	SkipsDrain bool
+
 	// Authoritative makes File the definition of the cluster's jobs, as a crontab is:
 	// removing a schedule deletes it, editing its paused field pauses or resumes it, it may
 	// precede its task, and an outdated version of it is not applied. It must not be

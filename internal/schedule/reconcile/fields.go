@@ -37,6 +37,7 @@ func (c *Config) Change(id string, old *store.Schedule, fields []byte) (*Schedul
 		return nil, err
 	}
 	d.At, d.namesTenant = schedfile.Pos{}, namesTenant
+	d.Schedule.SkipsDrain = c.SkipsDrain
 	return d, nil
 }
 

@@ -36,6 +36,7 @@ func (r *Reconciler) NewHubRequest(ctx context.Context, file WorkerFile) (*Worke
 	// The code of an unnamed application takes over a schedule without changing its owner.
 	inCode := r.cfg.InCode().ids()
 	q.r.cfg.unprunable = inCode
+	q.r.cfg.SkipsDrain = r.cfg.SkipsDrain
 	for _, e := range f.Schedules {
 		if old := r.stored(e.ID); inCode[e.ID] || old != nil && old.App != hubOwner {
 			return nil, fmt.Errorf("%v: the site has its own schedule %q; rename or delete one of them: %w", e.At("id"), e.ID, store.ErrConflict)

@@ -61,6 +61,7 @@ func (r *Reconciler) Set(ctx context.Context, d *ScheduleDefinition) error {
 		return err
 	}
 	r.logTenantKept(tenant, old, d)
+	r.warnOfActiveSchedule(old, d.Schedule.Paused)
 	if byName {
 		r.logWarnings(d.Schedule.ID, r.placementWarnings(old, &d.Schedule))
 	}

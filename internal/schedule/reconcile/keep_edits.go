@@ -31,6 +31,7 @@ func (r *Reconciler) putKeepingEdits(ctx context.Context, d *ScheduleDefinition)
 		if format.DeclarationRecords.Open(r.node.Replica) {
 			put.Declaration = r.cfg.describe(d, &d.Schedule)
 			put.Declaration.PauseIgnored = pauseIgnored(stored, d.declaresPause) || r.cfg.ChangesPause(stored, d.withDeclaredPause())
+			put.Declaration.ByWorker = r.cfg.ofWorker && format.WorkerDeclarations.Open(r.node.Replica)
 		}
 
 		err = r.Put(ctx, &put)

@@ -95,7 +95,7 @@ func (m Manager) applyRound(ctx context.Context, action Action, pending []*pendi
 		tried[e.ID] = true
 
 		old, d, err := m.prepare(action, e.Edit)
-		if err != nil || d != nil && old != nil && store.SameDefinition(old, &d.Schedule) {
+		if err != nil || m.changesNothing(old, d) {
 			e.finish(Unchanged, err)
 			if err == nil {
 				e.result.Warnings = m.warnings(e.Edit, old, d, m.r.tickWarnings(old, &d.Schedule, nil))
@@ -108,6 +108,14 @@ func (m Manager) applyRound(ctx context.Context, action Action, pending []*pendi
 			m.write(ctx, action, e, old, d)
 		})
 	}
+}
+
+// changesNothing reports whether setting d needs no write. old and d may be nil.
+func (m Manager) changesNothing(old *store.Schedule, d *ScheduleDefinition) bool {
+	if old == nil || d == nil || !store.SameDefinition(old, &d.Schedule) {
+		return false
+	}
+	return old.CatchUp != store.CatchUpNone || old.SkipsDrain == m.r.skipsDrain(d)
 }
 
 // prepare validates and authorizes e. It returns the current schedule, if there is one,
@@ -232,7 +240,7 @@ func (m Manager) write(ctx context.Context, action Action, e *pendingEdit, old *
 	guard, outcome := &store.ScheduleGuard{ID: e.ID}, Created
 	if old != nil {
 		guard.Version, outcome = old.Version, Updated
-		if d != nil && d.converts != 0 { // written, but no change to the caller
+		if d != nil && (d.converts != 0 || store.SameDefinition(old, &d.Schedule)) { // written, but no change to the caller
 			outcome = Unchanged
 		}
 	}
@@ -265,7 +273,7 @@ func (m Manager) warnings(e *Edit, old *store.Schedule, d *ScheduleDefinition, o
 	if e.Definition == nil || e.Definition.ByName != 0 {
 		ofPlacement = m.r.placementWarnings(old, &d.Schedule)
 	}
-	return slices.Concat(m.r.tenantWarnings(e.HandlerTenant, old, d), ofPlacement, ofTicks, m.r.checkCron(&d.Schedule).warnings)
+	return slices.Concat(m.r.warnOfActiveSchedule(old, d.Schedule.Paused), m.r.tenantWarnings(e.HandlerTenant, old, d), ofPlacement, ofTicks, m.r.checkCron(&d.Schedule).warnings)
 }
 
 func (m Manager) put(ctx context.Context, d *ScheduleDefinition, guard *store.ScheduleGuard) ([]Warning, error) {

@@ -43,6 +43,7 @@ func (r *Reconciler) put(ctx context.Context, d *ScheduleDefinition) ([]Warning,
 	stored := r.stored(d.Schedule.ID)
 	put.Schedule = d.scheduleToStore(stored)
 	put.Steps, put.Converts = r.stepChanges(stored, &put), d.converts
+	put.SkipsDrain, put.Schedule.SkipsDrain = r.skipsDrain(d), false
 	if put.Schedule.Trigger.Kind == store.TriggerCustom {
 		if err := r.putCustom(ctx, &put, d.guard, cmp.Or(d.Timeout, triggereval.Timeout)); err != nil {
 			return nil, err
@@ -92,6 +93,16 @@ func (r *Reconciler) put(ctx context.Context, d *ScheduleDefinition) ([]Warning,
 		r.logWarnings(put.Schedule.ID, r.checkCron(&put.Schedule).warnings)
 	}
 	return append(warnings, r.warnOfOlderRun(ctx, old)...), nil
+}
+
+// skipsDrain returns the [store.PutSchedule].SkipsDrain of d. A client sends its choice in the
+// schedule instead, where older nodes ignore it.
+func (r *Reconciler) skipsDrain(d *ScheduleDefinition) bool {
+	wanted := d.Schedule.SkipsDrain
+	if d.Declared != 0 {
+		wanted = r.cfg.SkipsDrain
+	}
+	return wanted && format.DrainedTicks.Open(r.node.Replica)
 }
 
 // checkSyntaxSupported returns an error if some nodes could not parse t, whose rule is given.
@@ -265,6 +276,7 @@ func (r *Reconciler) Rollback(ctx context.Context, id string, version uint64, au
 		Schedule: *target, Author: author, Note: cmp.Or(note, fmt.Sprintf("back to version %d", version)), Only: current.Version,
 	}}
 	d.Schedule.App, d.Schedule.Gen = current.App, current.Gen
+	d.Schedule.SkipsDrain = r.cfg.SkipsDrain
 	if current.Deleted != 0 {
 		d.Only, d.Schedule.Paused = 0, current.Paused
 	}

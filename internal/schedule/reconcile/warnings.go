@@ -31,6 +31,7 @@ const (
 	warnTenantIgnored = "tenant_ignored"
 	warnOlderRun      = "older_run"
 	warnTaskVaries    = "task_varies"
+	warnStillActive   = "still_active"
 )
 
 // WatchEdit is called before schedule id is edited other than by a [Manager]. Once the edit is
@@ -44,6 +45,16 @@ func (r *Reconciler) WatchEdit(id string) (warnings func() []Warning) {
 		}
 		return slices.Concat(r.placementWarnings(old, sc), r.tickWarnings(old, sc, nil), r.checkCron(sc).warnings, r.olderRunWarnings(id))
 	}
+}
+
+// warnOfActiveSchedule logs and returns a warning if a definition with Paused has replaced old,
+// which may be nil, at run time. That pauses only a new schedule.
+func (r *Reconciler) warnOfActiveSchedule(old *store.Schedule, paused bool) []Warning {
+	if !paused || old == nil || old.Paused {
+		return nil
+	}
+	r.node.Usage().Effect(old.ID, message.UsageStillActive, old.ID)
+	return []Warning{{warnStillActive, fmt.Sprintf(message.UsageStillActive, old.ID)}}
 }
 
 // olderRunWarnings names the run that blocks the edited schedule id, unless the next tick corrects it.

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/edition"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/store"
@@ -91,6 +92,7 @@ func (r *Reconciler) NewWorkerRequest(ctx context.Context, ses *store.Session, w
 	cfg := &Config{
 		App: ses.App, Generation: ses.Gen, Prune: w.Prune, Zone: w.Zone, MaxPayload: r.cfg.MaxPayload, Queues: w.Queues,
 		HasTask: func(string) bool { return false }, ofWorker: true, AppliesChanges: w.AppliesChanges,
+		SkipsDrain: edition.Edition(ses.Edition).Has(edition.DrainIsOutage),
 	}
 	cfg.workerDefaults = func(task string) runspec.RunTemplate {
 		for _, v := range r.taskVersions(task).All { // during a deploy, another one may be in force
@@ -133,6 +135,7 @@ func (r *Reconciler) NewWorkerRequest(ctx context.Context, ses *store.Session, w
 func settableCopy(sent *ScheduleDefinition) *ScheduleDefinition {
 	d := &ScheduleDefinition{ByName: sent.ByName, Origin: sent.Origin, ZoneResolved: sent.ZoneResolved, ICSFiles: sent.ICSFiles}
 	d.Schedule, d.Note = definitionOf(&sent.Schedule), sent.Note
+	d.Schedule.SkipsDrain = sent.Schedule.SkipsDrain
 	d.Schedule.Spec = d.Schedule.Spec.Copy()
 	d.Schedule.Spec.Own, d.Schedule.Spec.Assumed, d.Schedule.Spec.AssumedEntries = 0, 0, nil // only the node derives them
 	d.Schedule.Spec.Caller = nil

@@ -93,7 +93,8 @@ class Worker:
         tracer_provider: An OpenTelemetry provider that records a span for each attempt.
         edition: The year of an edition; the only one is 2027. Each task then needs timeout,
             heartbeat_timeout or total_timeout. timeout=None counts, and sets no limit. A canceled
-            handler also counts toward limits and overlap policies until it returns.
+            handler also counts toward limits and overlap policies until it returns. A declared
+            schedule with catch_up="none" also misses the ticks that come due while the node drains.
     """
 
     def __init__(
