@@ -15,7 +15,9 @@ import (
 func TestQueues_LeadToRunThatBlocksKey(t *testing.T) {
 	post := scheduler.NewJob[int]("post", scheduler.InQueue("ledger"))
 	s, address := serve(t, console.Config{}, scheduler.WithQueue("ledger", scheduler.Queue{Ordered: true}),
-		scheduler.WithFunc(post, func(context.Context, int) error { return scheduler.RetryAfter(errors.New("account locked"), 2*time.Hour) }))
+		scheduler.WithFunc(post, func(context.Context, int) error {
+			return scheduler.RetryAfter(errors.New("account locked"), 2*time.Hour)
+		}))
 	runs := enqueueMany(t, s, post, []int{1, 2, 3}, scheduler.Key("account-7"))
 
 	p := open(t, address)
