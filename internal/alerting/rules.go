@@ -47,7 +47,7 @@ func withoutRedundant(alerts []Alert) []Alert {
 // covers reports whether alert n makes another redundant. Of the alerts about one failure,
 // the most detailed remains: job, then cause, then ticks, then health. A health warning
 // that blames no job also yields to an alert of the overview about its task or schedule.
-// A backlog yields to the lack of a worker that causes it.
+// A backlog yields to the lack of a worker, or the hold after a crash, that causes it.
 func (n *Alert) covers(other *Alert) bool {
 	sameTask := n.Values.Task != "" && n.Values.Task == other.Values.Task
 	sameSchedule := n.Values.Schedule != "" && n.Values.Schedule == other.Values.Schedule
@@ -59,7 +59,7 @@ func (n *Alert) covers(other *Alert) bool {
 
 	switch p := other.problem(); {
 	case other.Kind == "queue":
-		return n.Kind == "no_worker" || n.problem().Is(health.TaskUnschedulable)
+		return n.Kind == "no_worker" || n.problem().Is(health.TaskUnschedulable) || other.Values.Gate == crashHoldGate && isCrashHold(n.problem())
 	case other.Kind == "cause":
 		return byJob
 	case other.Kind == "ticks":

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/redact"
 )
 
@@ -54,14 +56,28 @@ func queueAlerts(in *Input) (alerts []Alert) {
 	return append(alerts, in.RemainingAlerts...)
 }
 
-// RaisesQueueAlert reports whether q has a backlog, other than of runs that are held after a crash.
+// RaisesQueueAlert reports whether q has a backlog. Runs that are held after a crash count only
+// while Health reports that hold, since the pauses between their attempts are no overload.
 func (in *Input) RaisesQueueAlert(q *Queue) bool {
-	held := q.Gates["crash_hold"] > 0 && len(q.Gates) == 1
-	return in.IsBacklogged(q) && !held
+	return in.IsBacklogged(q) && (!q.isHeldAfterCrash() || in.reportsCrashHold(q.Oldest.Task))
 }
 
-// NewQueueAlert returns the alert about the backlog of q. If the oldest run lacks a worker, it names
-// that run's task, whose alert then covers it.
+const crashHoldGate = "crash_hold"
+
+func (q *Queue) isHeldAfterCrash() bool { return q.Gates[crashHoldGate] > 0 && len(q.Gates) == 1 }
+
+func (in *Input) reportsCrashHold(task string) bool {
+	return slices.ContainsFunc(in.Health, func(h node.MemberHealth) bool {
+		return slices.ContainsFunc(h.Problems, func(p health.Problem) bool { return isCrashHold(p) && p.Subject == task })
+	})
+}
+
+func isCrashHold(p health.Problem) bool {
+	return p.Is(health.TaskCrashHold) || p.Is(health.TaskQuarantined)
+}
+
+// NewQueueAlert returns the alert about the backlog of q. If the oldest run lacks a worker or is held
+// after a crash, it names that run's task, whose alert then covers it.
 func (in *Input) NewQueueAlert(q *Queue, b Blocker) Alert {
 	if b.Gate == "" {
 		b.Gate = MainGate(q)
@@ -73,6 +89,9 @@ func (in *Input) NewQueueAlert(q *Queue, b Blocker) Alert {
 	}
 	if i := slices.IndexFunc(in.Unschedulable, func(r scheduler.Run) bool { return r.ID == q.Oldest.ID }); i >= 0 {
 		n.Values.Task, n.Text = in.Unschedulable[i].Task, fmt.Sprintf("Its oldest run has no worker. Waiting runs: %d.", q.Waiting)
+	}
+	if q.isHeldAfterCrash() {
+		n.Values.Task, n.Values.Gate = q.Oldest.Task, crashHoldGate
 	}
 	if b.Holder != "" {
 		n.Text += " " + strings.ToUpper(b.Holder[:1]) + b.Holder[1:] + "."
@@ -131,6 +150,8 @@ func describeGate(q *Queue, b Blocker) string {
 		return "All workers are busy."
 	case "isolation":
 		return "Runs that may crash their process are being kept apart."
+	case crashHoldGate:
+		return "Its runs are held because they may crash their process."
 	case "paused":
 		return "The queue is paused."
 	case "breaker":
