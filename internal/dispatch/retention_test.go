@@ -98,7 +98,7 @@ func TestRetention_SkipsWorkflowScanBelowLimits(t *testing.T) {
 			w.pass(time.Minute)
 		})
 	}
-	if none, many := allocs(0), allocs(100); many > none {
-		t.Errorf("%v allocations without workflows, %v with 100", none, many)
+	if one, many := allocs(1), allocs(100); many > one { // the first creates a queue, which the sweep visits
+		t.Errorf("%v allocations with one workflow, %v with 100", one, many)
 	}
 }
