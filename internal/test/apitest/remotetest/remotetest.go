@@ -20,9 +20,15 @@ import (
 // partitions it from the scheduler, or heals the partition.
 func StartWorker(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.Option) (partition func(bool)) {
 	t.Helper()
+	return StartNamedWorker(t, s, scheduler.NewRunID().String(), opts...)
+}
+
+// StartNamedWorker is like [StartWorker], for a worker with the given name.
+func StartNamedWorker(t *testing.T, s *scheduler.Scheduler, name string, opts ...scheduler.Option) (partition func(bool)) {
+	t.Helper()
 	network := serve(t, s, remote.AllowSchedules())
 	w, err := remote.NewWorker(remote.Config{
-		Name:      scheduler.NewRunID().String(),
+		Name:      name,
 		Addresses: []string{"passthrough:///node:rpc"},
 		Dial:      Dial(network.Host("worker")),
 	}, append([]scheduler.Option{apitest.Quiet}, opts...)...)
