@@ -30,6 +30,10 @@ func (h *overviewHTTPHandler) loadQueues(q *apiRequest, in *alertRuleInput) erro
 	for _, r := range in.alertReader.waiting.unschedulable {
 		in.Unschedulable = append(in.Unschedulable, *r)
 	}
+	in.AllBacklog = reader.waiting.backlog
+	for _, r := range reader.waiting.unschedulable {
+		in.AllUnschedulable = append(in.AllUnschedulable, *r)
+	}
 
 	var tripped []listingRank
 	for queue := range queuesInScope(q, h.sched) {

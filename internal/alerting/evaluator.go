@@ -112,6 +112,10 @@ func (e *Evaluator) ObserveCluster(ctx context.Context, in *Input) (active notif
 		present[a.key()] = true
 	}
 	maps.Copy(active.Problems, e.selectAlerts(ctx, in, alerts))
+	replaced, err := e.judgeReplaced(ctx, in)
+	if err != nil {
+		return active, err
+	}
 
 	reportsJobs := internals.Node(e.sched).Commands() != nil
 	if reportsJobs {
@@ -137,8 +141,8 @@ func (e *Evaluator) ObserveCluster(ctx context.Context, in *Input) (active notif
 		if sites.Undetermined(a.problem(), a.sites()) {
 			return true
 		}
-		if in.isReplaced(&a) {
-			return false
+		if staysOpen, judged := replaced[key]; judged {
+			return staysOpen || present[key]
 		}
 		grouped := in.Groups[a.Values.Task].Count > 0 && attention.Has(a.Values.Task, a.Values.Schedule)
 		if a.Kind == "ticks" && (in.TicksIncomplete || grouped) {

@@ -31,6 +31,10 @@ type Input struct {
 	SignalWaits   []scheduler.Run          // steps awaiting a signal, with Task set to their workflow's
 	Proposals     []time.Time              // when each unreviewed proposal of the advisor was created
 
+	// These are Backlog and Unschedulable with the runs of all tasks.
+	AllBacklog       dispatch.Backlog
+	AllUnschedulable []scheduler.Run
+
 	StartedQueues   map[string]bool // queues with ready runs, whose oldest started before it was read
 	RemainingAlerts []Alert         // of the queues that Queues lacks; only for notifications
 

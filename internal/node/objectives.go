@@ -65,6 +65,8 @@ type ObjectiveStatus struct {
 
 	Missed, Runs, Overdue int64 // as in [objective.Finding]
 
+	Evidence objective.Evidence // that the objective is met
+
 	// These are zero unless the objective is violated.
 	Problem health.Problem
 	Since   time.Time
@@ -82,7 +84,7 @@ func (s *ObjectiveService) Statuses() (all []ObjectiveStatus) {
 		report := s.report(task)
 		_, f := objective.Judge(report.Verdict, facts)
 
-		status := ObjectiveStatus{Task: task, Target: facts.Summary.Target, Dropped: report.Dropped, Missed: f.Missed, Runs: f.Runs, Overdue: f.Overdue}
+		status := ObjectiveStatus{Task: task, Target: facts.Summary.Target, Dropped: report.Dropped, Missed: f.Missed, Runs: f.Runs, Overdue: f.Overdue, Evidence: f.Evidence}
 		if at := facts.Summary.LastSuccess; at != 0 {
 			wall, elapsed := s.replica.LeaderNow()
 			status.LastSuccess = time.Unix(0, wall-elapsed+at).UTC().Truncate(time.Second)

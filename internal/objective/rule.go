@@ -23,6 +23,7 @@ const (
 type Facts struct {
 	Summary    *Summary
 	Unfinished []Bucket // from [Unfinished.AppendDue]; Judge sorts it
+	Partial    bool     // Unfinished is still being counted, so the verdict must not be kept
 	Now        int64
 }
 
@@ -70,6 +71,8 @@ type Finding struct {
 	// Unfinished reports whether unfinished runs are the cause. These were first due by DueBy.
 	Unfinished bool
 	DueBy      int64
+
+	Evidence Evidence // Unproven if there is a problem
 }
 
 // Violated reports whether the task has a problem.
@@ -242,6 +245,7 @@ func (j *judge) describe() Finding {
 	f.Missed, f.Runs = recent.missed(), recent.runs()
 	switch {
 	case !f.Silent:
+		f.Evidence = j.evidence()
 	case l.lastMissAt > l.QuietSince:
 		f.Example = l.lastMiss.ID
 	case len(j.Unfinished) > 0:
