@@ -59,6 +59,7 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 		s.attempts.resumeHandlers()
 	}
 
+	s.runTable.objectives.continueScan(s.runTable)
 	if s.meta.RestoredHub {
 		s.holdRestoredRuns()
 	}

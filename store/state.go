@@ -137,7 +137,7 @@ func (s *State) Load(img *Image) error {
 	s.audit.sort()
 	s.admissionStale = s.admissionQueues > 0
 	s.rebuildAdmission()
-	s.indexUnfinished(s.runTable.objectives.byTask)
+	s.indexUnfinished()
 	return err
 }
 

@@ -19,11 +19,13 @@ type objectiveTable struct {
 	shared  *stateMachineContext
 	byTask  map[string]*objectiveTracker
 	changed map[string]struct{} // the tasks whose record the next flush writes or deletes
+	scan    *objectiveScan      // nil unless a tracker is partial
 }
 
 type objectiveTracker struct {
 	summary    *objective.Summary
 	unfinished [2]objective.Unfinished // by [Clock]; not stored, and never read by [State.Apply]
+	partial    bool                    // unfinished lacks the runs that the [objectiveScan] has not reached
 }
 
 func newObjectiveTable(shared *stateMachineContext) *objectiveTable {
@@ -46,7 +48,7 @@ func (s *State) followObjectives() {
 		return
 	}
 
-	added := make(map[string]*objectiveTracker)
+	needsScan := false
 	for _, task := range defaults.edited {
 		declared, tracker := defaults.TaskDefaults(task, 0).Objective, t.byTask[task]
 		switch {
@@ -55,28 +57,31 @@ func (s *State) followObjectives() {
 		case declared == nil:
 			delete(t.byTask, task)
 		case tracker == nil:
-			tracker = &objectiveTracker{summary: objective.NewSummary(objective.Target(*declared), s.meta.Index, s.meta.Elapsed)}
-			t.byTask[task], added[task] = tracker, tracker
+			tracker = &objectiveTracker{summary: objective.NewSummary(objective.Target(*declared), s.meta.Index, s.meta.Elapsed), partial: true}
+			t.byTask[task], needsScan = tracker, true
 		default:
 			if objective.Target(*declared).NeedsFinerBuckets(tracker.summary.Target) {
-				tracker.unfinished, added[task] = [2]objective.Unfinished{}, tracker
+				tracker.partial, needsScan = true, true
 			}
 			tracker.summary.SetTarget(objective.Target(*declared), s.meta.Elapsed)
 		}
 		t.changed[task] = struct{}{}
 	}
 	defaults.edited = nil
-	s.indexUnfinished(added)
+	if needsScan {
+		t.startScan(s.runTable)
+	}
 }
 
-// indexUnfinished adds the unfinished runs to trackers that have none. It is the only scan of the runs.
-func (s *State) indexUnfinished(trackers map[string]*objectiveTracker) {
-	if len(trackers) == 0 {
+// indexUnfinished counts the unfinished runs of a state that was just loaded.
+func (s *State) indexUnfinished() {
+	t := s.runTable.objectives
+	if len(t.byTask) == 0 {
 		return
 	}
 	for r := range s.ScanRuns() {
-		if tracker := trackers[r.Spec.Task]; tracker != nil {
-			s.runTable.objectives.add(tracker, r)
+		if tracker := t.byTask[r.Spec.Task]; tracker != nil {
+			t.add(tracker, r)
 		}
 	}
 }
@@ -90,7 +95,9 @@ func (t *objectiveTable) replace(r, n *Run) {
 		if r.Spec.Task != n.Spec.Task {
 			previous = t.byTask[r.Spec.Task]
 		}
-		previous.remove(r)
+		t.remove(previous, r)
+	} else if t.scan != nil {
+		t.scan.include(n.ID)
 	}
 	if tracker == nil {
 		return
@@ -114,14 +121,14 @@ func (t *objectiveTable) keepFirstDue(r, n *Run) {
 }
 
 func (t *objectiveTable) add(tracker *objectiveTracker, r *Run) {
-	if clock, due := r.firstDue(); due != Never && r.mayMiss() {
+	if clock, due := r.firstDue(); due != Never && r.mayMiss() && t.counts(tracker, r.ID) {
 		tracker.unfinished[clock].Add(r.objectiveRun(due), tracker.summary.Target.Within, t.shared.now(clock))
 	}
 }
 
 // remove has no effect if tracker is nil.
-func (tracker *objectiveTracker) remove(r *Run) {
-	if tracker == nil {
+func (t *objectiveTable) remove(tracker *objectiveTracker, r *Run) {
+	if tracker == nil || !t.counts(tracker, r.ID) {
 		return
 	}
 	if clock, due := r.firstDue(); due != Never && r.mayMiss() {
@@ -132,7 +139,7 @@ func (tracker *objectiveTracker) remove(r *Run) {
 // finish is called before the finished run n replaces r. It may modify n, but not n.More.
 func (t *objectiveTable) finish(r, n *Run) {
 	tracker := t.byTask[r.Spec.Task]
-	tracker.remove(r)
+	t.remove(tracker, r)
 	if tracker == nil || !r.isExecuted() {
 		return
 	}
@@ -224,6 +231,8 @@ type objectiveReader struct{ state *State }
 
 func (o objectiveReader) Len() int { return len(o.state.runTable.objectives.byTask) }
 
+func (o objectiveReader) Scanning() bool { return o.state.runTable.objectives.scan != nil }
+
 func (o objectiveReader) Tasks() iter.Seq[string] {
 	return maps.Keys(o.state.runTable.objectives.byTask)
 }
@@ -242,7 +251,7 @@ func (o objectiveReader) Facts(task string, wall, elapsed int64) objective.Facts
 	}
 	due := tracker.unfinished[Elapsed].AppendDue(nil, elapsed, 0)
 	due = tracker.unfinished[Wall].AppendDue(due, wall, elapsed-wall)
-	return objective.Facts{Summary: tracker.summary.Clone(), Unfinished: due, Now: elapsed}
+	return objective.Facts{Summary: tracker.summary.Clone(), Unfinished: due, Partial: tracker.partial, Now: elapsed}
 }
 
 func (o objectiveReader) Dropped(task string, since int64) bool {

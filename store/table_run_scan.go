@@ -31,24 +31,38 @@ func (t *runTable) runsAfter(id RunID) iter.Seq[*Run] {
 // between them meanwhile. nextPage must return the next batch of IDs from t.packed.
 func (t *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPage func([]RunID, RunID) []RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
+		// Collect these IDs first, in case their runs are packed meanwhile.
+		// Unpacking is harmless: it only shadows the entry in t.packed until the run
+		// finishes.
+		decoded := t.decodedAfter(start, compare)
+		t.mergeRuns(start, &decoded, nextPage)(yield)
+	}
+}
+
+// decodedAfter returns the IDs in t.decoded that follow start, or all if it is zero.
+func (t *runTable) decodedAfter(start RunID, compare func(a, b RunID) int) runIDHeap {
+	decoded := runIDHeap{ids: make([]RunID, 0, len(t.decoded)), compare: compare}
+	for id := range t.decoded { // order does not matter
+		if start.IsZero() || compare(id, start) > 0 {
+			decoded.ids = append(decoded.ids, id)
+		}
+	}
+	decoded.init()
+	return decoded
+}
+
+// mergeRuns is [runTable.sortedRuns] with the given IDs in place of those in t.decoded. It
+// removes from them the IDs that it has passed, so another call can continue after the last run.
+func (t *runTable) mergeRuns(start RunID, decoded *runIDHeap, nextPage func([]RunID, RunID) []RunID) iter.Seq[*Run] {
+	return func(yield func(*Run) bool) {
 		visit := func(id RunID) bool {
 			r := t.LiveRun(id)
 			return r == nil || yield(r)
 		}
 
-		// Collect these IDs first, in case their runs are packed meanwhile.
-		// Unpacking is harmless: it only shadows the entry in t.packed until the run
-		// finishes.
-		decoded := runIDHeap{ids: make([]RunID, 0, len(t.decoded)), compare: compare}
-		for id := range t.decoded { // order does not matter
-			if start.IsZero() || compare(id, start) > 0 {
-				decoded.ids = append(decoded.ids, id)
-			}
-		}
-		decoded.init()
 		for page := nextPage(nil, start); len(page) > 0; page = nextPage(page[:0], page[len(page)-1]) {
 			for _, id := range page {
-				for len(decoded.ids) > 0 && compare(decoded.ids[0], id) <= 0 {
+				for len(decoded.ids) > 0 && decoded.compare(decoded.ids[0], id) <= 0 {
 					if earlier := decoded.pop(); earlier != id && !visit(earlier) {
 						return
 					}
@@ -76,6 +90,13 @@ type runIDHeap struct {
 func (h *runIDHeap) init() {
 	for i := len(h.ids)/2 - 1; i >= 0; i-- {
 		h.siftDown(i)
+	}
+}
+
+func (h *runIDHeap) push(id RunID) {
+	h.ids = append(h.ids, id)
+	for i := len(h.ids) - 1; i > 0 && h.compare(h.ids[i], h.ids[(i-1)/2]) < 0; i = (i - 1) / 2 {
+		h.ids[i], h.ids[(i-1)/2] = h.ids[(i-1)/2], h.ids[i]
 	}
 }
 

@@ -50,7 +50,7 @@ func (d *Dispatcher) apply(st *store.State, b *store.Batch, results []store.Resu
 	if d.correcting = st.CorrectingLeap(); !d.correcting && st.Meta().Leap != d.timers.leap {
 		d.clockLeapChanged(st, b.False, now)
 	}
-	d.cutting = st.Cutting()
+	d.needsEntries = needsEntries(st)
 	d.takeover.follow(st)
 	d.compact(st, now)
 	d.auditIfDue(st, now)

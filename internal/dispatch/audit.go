@@ -17,8 +17,8 @@ import (
 // An audit builds a second dispatcher from the state and compares the two. It finds
 // faults that cause no panic, such as a lost run, a leaked permit or a missed wake-up.
 //
-// An audit blocks dispatch, so it is routine only for small states. A large one is
-// audited when a queue has stalled.
+// An audit blocks dispatch, so only small states get one. In a large one, a stalled queue
+// gets a check of its own; see [Dispatcher.auditStalls].
 const (
 	auditEvery     = int64(time.Minute)
 	maxAuditedRows = 10_000 // unfinished runs, schedules, tenants, queues and keys
@@ -32,7 +32,7 @@ type auditPlanner struct {
 	inFlight  []entryID // oldest first; may include entries that were dropped
 	next      int64     // earliest routine audit, elapsed ns
 	changed   bool      // an entry was applied since the last routine audit
-	requested bool
+	requested bool      // a queue has stalled
 }
 
 // An entryID recognizes a proposed entry when it is applied. It need not be unique: a
@@ -62,19 +62,33 @@ func (p *auditPlanner) applied(b *store.Batch) {
 	p.inFlight = slices.Delete(p.inFlight, 0, slices.Index(p.inFlight, idOf(b))+1)
 }
 
-// due reports whether to audit now, and schedules the next audit.
-func (p *auditPlanner) due(st *store.State, tenants, queuesAndKeys int, elapsed int64) bool {
+// An auditScope is what an audit examines.
+type auditScope int
+
+const (
+	auditNothing auditScope = iota
+	auditStalledQueues
+	auditEverything
+)
+
+// due returns what to audit now, and schedules the next audit.
+func (p *auditPlanner) due(st *store.State, tenants, queuesAndKeys int, elapsed int64) auditScope {
 	if len(p.inFlight) > 0 {
-		return false
+		return auditNothing
 	}
-	rows := st.Live() + st.NumSchedules() + tenants
-	due := p.requested || invariant.Auditing() && rows <= maxRowsAuditedAlways
+	requested, routine := p.requested, elapsed >= p.next && p.changed
 	if elapsed >= p.next {
-		due = due || p.changed && rows+queuesAndKeys <= maxAuditedRows
 		p.next, p.changed = elapsed+auditEvery, false
 	}
 	p.requested = false
-	return due
+
+	switch rows := st.Live() + st.NumSchedules() + tenants; {
+	case invariant.Auditing() && rows <= maxRowsAuditedAlways, (requested || routine) && rows+queuesAndKeys <= maxAuditedRows:
+		return auditEverything
+	case requested:
+		return auditStalledQueues
+	}
+	return auditNothing
 }
 
 // sleep returns the time until a routine audit is due, capped at limit. Both are in ns.
@@ -87,10 +101,15 @@ func (p *auditPlanner) sleep(elapsed, limit int64) int64 {
 
 // auditIfDue records a fault if an audit is due and fails.
 func (d *Dispatcher) auditIfDue(st *store.State, now clockReading) {
-	if !d.audits.due(st, len(d.fair.tenants), len(d.limits.queues)+d.limits.keys.Len(), now.elapsed) || d.correcting {
-		return
+	var err error
+	switch scope := d.audits.due(st, len(d.fair.tenants), len(d.limits.queues)+d.limits.keys.Len(), now.elapsed); {
+	case d.correcting:
+	case scope == auditEverything:
+		err = d.audit(st, now)
+	case scope == auditStalledQueues:
+		err = d.auditStalls(st, now)
 	}
-	if err := d.audit(st, now); err != nil {
+	if err != nil {
 		d.repairs.record(&fault{cause: err})
 	}
 }

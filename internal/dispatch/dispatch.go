@@ -59,7 +59,7 @@ type Dispatcher struct {
 	audits       auditPlanner
 	repairs      repairTracker
 	correcting   bool // see [store.State.CorrectingLeap]
-	cutting      bool // steps are awaiting cancellation
+	needsEntries bool // see the function
 	needsRebuild bool // the ready queue must be rebuilt
 
 	scores map[string]TaskRoutingScores // by task; see SetScores
@@ -95,7 +95,7 @@ func New(cfg Config) *Dispatcher {
 // reset clears what is derived from the replicated state. It reads none of that, since it
 // may be corrupt.
 func (d *Dispatcher) reset() {
-	d.cutting, d.needsRebuild = false, false
+	d.needsEntries, d.needsRebuild = false, false
 	d.shards.bySession, d.shards.nextCheck = make(map[uint64]map[store.RunID]bool), 0
 	d.timers.reset()
 	d.tracker.reset()
@@ -339,7 +339,7 @@ func (d *Dispatcher) nextLocked(now clockReading) time.Duration {
 	if !d.leading {
 		return idle
 	}
-	if d.repairs.pending != nil || stepped(now.wall-now.elapsed, d.timers.offset) || d.timers.mayRecompute() || len(d.tracker.redeliver) > 0 || d.cutting || d.correcting || d.ready.strayLocks() {
+	if d.repairs.pending != nil || stepped(now.wall-now.elapsed, d.timers.offset) || d.timers.mayRecompute() || len(d.tracker.redeliver) > 0 || d.needsEntries || d.correcting || d.ready.strayLocks() {
 		return 0
 	}
 	if d.quarantines.stale && (len(d.quarantines.runs) > 0 || d.index.crashing.losses != nil) {

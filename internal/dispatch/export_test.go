@@ -3,9 +3,36 @@ package dispatch
 import (
 	"fmt"
 	"maps"
+	"math"
 
 	"github.com/escapement-go/scheduler/store"
 )
+
+// AuditStall audits d as if the queue had stalled. No entry may be in flight.
+func (d *Dispatcher) AuditStall(st *store.State, queue string) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for at := range d.ready.partitions.all() {
+		if at.queue == queue {
+			d.stalls.suspects = map[string]stallSuspect{queue: {at: at, confirmed: true}}
+			break
+		}
+	}
+	d.audits.requested = true
+	d.auditIfDue(st, d.cfg.now())
+	if f := d.repairs.pending; f != nil {
+		return f
+	}
+	return nil
+}
+
+// Compact rebuilds the timers, as if most were stale.
+func (d *Dispatcher) Compact(st *store.State) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.timers.stale = math.MaxInt
+	d.compact(st, d.cfg.now())
+}
 
 // Timers returns the number of timers that are set.
 func (d *Dispatcher) Timers() int {

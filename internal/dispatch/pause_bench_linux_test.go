@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -44,6 +45,41 @@ func BenchmarkDispatcher_LongestPause(b *testing.B) {
 			b.Run("Upcoming", func(b *testing.B) { measureHolds(b, w, func(*holdTimer) { w.d.Upcoming(5 * time.Minute) }) })
 		})
 	}
+}
+
+// BenchmarkDispatcher_EventPause is like [BenchmarkDispatcher_LongestPause], for rare events.
+func BenchmarkDispatcher_EventPause(b *testing.B) {
+	w := newLargeBacklog(b, *waitingRuns, ownTenant)
+	b.Run("AuditStall", func(b *testing.B) {
+		measureHolds(b, w, func(h *holdTimer) {
+			if err := w.d.AuditStall(w.st, "default"); err != nil {
+				b.Fatal(err)
+			}
+			h.end()
+		})
+	})
+	b.Run("NewObjective", func(b *testing.B) {
+		var first time.Duration // this state has no packed runs, so that entry collects all IDs
+		measureHolds(b, w, func(h *holdTimer) {
+			w.declare(nil)
+			began := h.now()
+			w.declare(&store.Objective{Within: int64(time.Minute)})
+			first = max(first, h.now()-began)
+			if storeops.Table.Objectives(w.st).Len() != 1 {
+				b.Fatal("the objective does not apply")
+			}
+			for h.begin(); storeops.Table.Objectives(w.st).Scanning(); h.end() {
+				w.step()
+			}
+		})
+		b.ReportMetric(first.Seconds()*1000, "ms-first-entry")
+	})
+	b.Run("CompactTimers", func(b *testing.B) {
+		measureHolds(b, w, func(h *holdTimer) {
+			w.d.Compact(w.st)
+			h.end()
+		})
+	})
 }
 
 func measureHolds(b *testing.B, w *largeBacklog, read func(*holdTimer)) {

@@ -3,6 +3,7 @@ package dispatch
 import (
 	"iter"
 
+	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -62,7 +63,7 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 	d.timers.decide(e)
 	d.ready.dropLocks(e)
 	d.shards.cancelLost(e)
-	if st.Cutting() { // each entry cancels a bounded number of steps, so force one
+	if needsEntries(st) {
 		e.add(store.Command{Kind: store.KindExpire, Expire: new(store.Expire)})
 	}
 
@@ -84,6 +85,12 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 	}
 	d.limits.sweepIdle(e)
 	d.wakeIfDueLocked() // Applied is not called for an empty batch
+}
+
+// needsEntries reports whether st has work of which each log entry does a bounded part: canceling
+// the steps of a large workflow, or counting the runs for a new objective.
+func needsEntries(st *store.State) bool {
+	return st.Cutting() || storeops.Table.Objectives(st).Scanning()
 }
 
 // stamp fills in the fields of a command that the leader determines.

@@ -75,6 +75,23 @@ func TestRepair_RestartsDispatchAfterCorruption(t *testing.T) {
 	}
 }
 
+// Such a state is too large for a full audit.
+func TestLongRepair_RestartsStalledQueueOfLargeState(t *testing.T) {
+	for _, name := range []string{"leaked permit", "missed wake-up"} {
+		t.Run(name, func(t *testing.T) {
+			w := newRepairingFixture(t, 0)
+			w.setQueue(store.Queue{Name: "paused", Paused: true})
+			w.backlog("paused", "", 0, 10_001)
+			id := w.enqueueWithoutCapacity()
+			dispatch.Corruptions[name](w.d)
+
+			w.idle(2 * time.Minute)
+			w.wantGranted(id)
+			w.wantRepairs(1)
+		})
+	}
+}
+
 func TestRepair_FirstFaultFailsTests(t *testing.T) {
 	for name, corrupt := range dispatch.Corruptions {
 		t.Run(name, func(t *testing.T) {

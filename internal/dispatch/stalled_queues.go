@@ -31,6 +31,7 @@ type stallDetector struct {
 
 type stallSuspect struct {
 	run       store.RunID
+	at        runPartitionKey
 	since     int64 // elapsed ns
 	confirmed bool
 }
@@ -59,8 +60,7 @@ func (d *Dispatcher) checkStalls(st *store.State, now clockReading) {
 
 	before := s.suspects
 	s.suspects = make(map[string]stallSuspect)
-	for name, run := range d.ready.startableByQueue(st, d.tracker.proposedPermits(), now) {
-		found := stallSuspect{run: run, since: now.elapsed}
+	for name, found := range d.ready.startableByQueue(st, d.tracker.proposedPermits(), now) {
 		if was, ok := before[name]; ok {
 			found.since, found.confirmed = was.since, true
 			d.audits.requested = d.audits.requested || !was.confirmed
@@ -82,8 +82,8 @@ func (s *stallDetector) changed(elapsed int64) {
 
 // startableByQueue returns, for each queue, a run that has been due for a while and
 // that nothing should keep from starting.
-func (b *readyQueue) startableByQueue(st *store.State, proposed permitCounts, now clockReading) map[string]store.RunID {
-	runs := make(map[string]store.RunID)
+func (b *readyQueue) startableByQueue(st *store.State, proposed permitCounts, now clockReading) map[string]stallSuspect {
+	runs := make(map[string]stallSuspect)
 	for at, p := range b.partitions.sample(maxStallPartitions) {
 		for w := range p.heaps() {
 			if _, found := runs[at.queue]; found {
@@ -94,7 +94,7 @@ func (b *readyQueue) startableByQueue(st *store.State, proposed permitCounts, no
 				continue
 			}
 			if r := st.LiveRun(w.head().id); w.isCurrent(w.head(), r) && st.PausedBy(r) == nil && !st.AwaitsTurn(r) && b.keyHasRoom(st, proposed, r) {
-				runs[at.queue] = r.ID
+				runs[at.queue] = stallSuspect{run: r.ID, at: at, since: now.elapsed}
 			}
 		}
 	}
@@ -127,14 +127,17 @@ type permitCounts map[*rateAndConcurrencyUsage]int
 func (r *leaseTracker) proposedPermits() permitCounts {
 	counts := make(permitCounts)
 	for _, l := range r.leases {
-		if l.fence != 0 {
-			continue
-		}
-		counts[&l.queue.rateAndConcurrencyUsage]++
-		counts[&l.tenant.rateAndConcurrencyUsage]++
-		if l.key != nil {
-			counts[&l.key.rateAndConcurrencyUsage]++
+		if l.fence == 0 {
+			counts.add(&l)
 		}
 	}
 	return counts
+}
+
+func (c permitCounts) add(l *leaseState) {
+	c[&l.queue.rateAndConcurrencyUsage]++
+	c[&l.tenant.rateAndConcurrencyUsage]++
+	if l.key != nil {
+		c[&l.key.rateAndConcurrencyUsage]++
+	}
 }

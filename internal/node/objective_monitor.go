@@ -141,6 +141,7 @@ func (m *objectiveMonitor) check(ctx context.Context, task string) {
 	case m.isDropped(task, facts.Now-int64(droppedTaskDelay)):
 		report.Dropped, report.Violation = true, nil
 	case m.isDropped(task, facts.Now): // it may be moving to another process
+	case facts.Partial: // the overdue runs would seem to have finished
 	default:
 		if old.Dropped {
 			report.Dropped, report.Returned = false, facts.Now

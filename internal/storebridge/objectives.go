@@ -12,6 +12,9 @@ type Objectives interface {
 	Len() int
 	Tasks() iter.Seq[string] // in no order
 
+	// Scanning reports whether the facts of any task are partial. Each log entry adds to them.
+	Scanning() bool
+
 	// Summary returns a task's summary, or nil if it has no objective. It must not be modified or retained.
 	Summary(task string) *objective.Summary
 
