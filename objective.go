@@ -46,7 +46,7 @@ func (o *objectiveOption) applyRun(s *runSettings) {
 	s.objective = (*store.Objective)(o)
 	s.check(runspec.CheckObjective(s.objective))
 	if !s.declaring {
-		s.check(fmt.Errorf("Expect is an option of a task, not of a run, step or schedule: pass it to NewTask or NewJob: %w", ErrInvalid)) //nolint:staticcheck // a function's name
+		s.check(fmt.Errorf("Expect is an option of a task, not of a run, step or schedule: pass it to NewTask or NewJob: %w", ErrInvalid))
 	}
 }
 

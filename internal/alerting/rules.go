@@ -28,6 +28,7 @@ func Evaluate(in *Input) []Alert {
 	return alerts
 }
 
+// CompareLevels orders alerts by level, the most urgent first.
 func CompareLevels(a, b Alert) int {
 	return cmp.Compare(slices.Index(alertLevels, a.Level), slices.Index(alertLevels, b.Level))
 }

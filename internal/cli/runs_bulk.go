@@ -113,7 +113,8 @@ func (a *app) changeMatching(ctx context.Context, verb, noun, previewPath string
 	if err := a.callUntilComplete(ctx, newGetRequest(previewPath, query), &preview); err != nil {
 		return err
 	}
-	defer a.warnOnce()()
+	restore := a.warnOnce()
+	defer restore()
 	for _, w := range preview.Warnings {
 		a.client.warn(w.Text)
 	}

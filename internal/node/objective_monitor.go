@@ -106,7 +106,9 @@ func (m *objectiveMonitor) idle(ctx context.Context) {
 
 	var silent <-chan time.Time
 	if wait < math.MaxInt64 {
-		silent = time.After(time.Duration(wait) - objectiveInterval)
+		timer := time.NewTimer(time.Duration(wait) - objectiveInterval)
+		defer timer.Stop()
+		silent = timer.C
 	}
 	select {
 	case <-silent:

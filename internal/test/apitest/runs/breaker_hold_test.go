@@ -129,7 +129,7 @@ func enqueueCalls(t *testing.T, s *scheduler.Scheduler, input string, n int, eve
 func problemKinds(t *testing.T, s *scheduler.Scheduler) (kinds []string) {
 	t.Helper()
 	for _, p := range s.Health(t.Context()).Problems {
-		kinds = append(kinds, string(p.Kind))
+		kinds = append(kinds, p.Kind)
 	}
 	return kinds
 }
