@@ -227,7 +227,9 @@ func (d *Dispatcher) Attach(session uint64, w Worker, tasks []string, slots int)
 
 	d.mu.Lock()
 	defer d.unlock()
-	d.tracker.attach(&workerState{Worker: w, session: session, tasks: known, slots: slots, effectiveSlots: slots, health: fullHealth})
+	d.tracker.attach(&workerState{
+		Worker: w, session: session, tasks: known, slots: slots, effectiveSlots: slots, health: fullHealth, late: d.timers.drain.active,
+	})
 	d.placements.reviewSoon()
 	d.quarantines.stale = true
 	d.ready.setWorkers(d.tracker.workers)

@@ -40,9 +40,13 @@ func (a *timerQueue) holdForDrain(sc *store.Schedule) bool {
 	return true
 }
 
-// isAccepted reports whether an attached worker takes new runs of the task.
+// isAccepted reports whether an attached worker takes new runs of the task. Remote workers keep
+// reconnecting to a node that shuts down, and may be attached for a moment each time.
 func (a *timerQueue) isAccepted(task string) bool {
-	return slices.ContainsFunc(a.ready.index.workers, func(w *workerState) bool { return w.tasks[task] && !w.draining() })
+	return slices.ContainsFunc(a.ready.index.workers, func(w *workerState) bool {
+		transient := w.late && w.capabilities != nil && w.capabilities.Worker
+		return w.tasks[task] && !w.draining() && !transient
+	})
 }
 
 // hasWorkerForHeld reports whether the next log entry can release ticks that wait for a worker.

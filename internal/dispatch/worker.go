@@ -19,6 +19,7 @@ type workerState struct {
 	slots          int  // concurrency, excluding slots reserved for Critical runs
 	effectiveSlots int  // slots, plus one per handler that has yielded its slot
 	retired        bool // Apply rejected its session
+	late           bool // it attached after [Dispatcher.Drain]
 	health         int  // percent
 	capacity       int
 	reserved       int     // extra capacity for Critical runs
