@@ -87,6 +87,26 @@ func TestLongRecovery_AlertOutlastsItsRuns(t *testing.T) {
 	}
 }
 
+// Health and the notifier each reuse their verdict for a while, and either may be the first to notice.
+func TestLongRecovery_RepairSendsNoNewAlert(t *testing.T) {
+	for phase := time.Second; phase < time.Minute; phase += 10 * time.Second {
+		synctest.Test(t, func(t *testing.T) {
+			var hook webhookReceiver
+			s := apitest.Start(t, remitHandler, hook.option(console.Webhook{}))
+			apitest.NoError(t, apitest.ErrOf(remit.EnqueueMany(t.Context(), s, make([]bool, 6))))
+			time.Sleep(25 * time.Minute)
+			hook.expect(t, "firing remit keeps failing")
+
+			for end := time.Now().Add(time.Minute + phase); time.Now().Before(end); time.Sleep(time.Second) {
+				apitest.NoError(t, s.SetQueue(t.Context(), "other", scheduler.Queue{Limit: 1 + time.Now().Second()})) // a write lets a verdict expire
+			}
+			apitest.NoError(t, apitest.ErrOf(s.DeleteMany(t.Context(), scheduler.RunFilter{Tasks: []string{"remit"}})))
+			time.Sleep(2 * time.Minute)
+			hook.expect(t, "resolved remit")
+		})
+	}
+}
+
 func TestLongRecovery_SurvivesFailover(t *testing.T) {
 	var hook webhookReceiver
 	onlyRemit := console.Webhook{Filter: func(n console.Need) bool { return n.Values.Task == "remit" }}

@@ -51,6 +51,7 @@ type Input struct {
 
 	jobs         map[failing.Job]failing.Recent // only for the notifications of "escapement serve"
 	endedOutages []failing.OpenOutage
+	unrecovered  map[string]bool // the tasks whose outage in Health lasts; nil if that is unknown
 }
 
 // A Workload reads the findings about runs, schedules and queues outside of a request.

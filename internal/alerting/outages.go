@@ -28,10 +28,16 @@ func (in *Input) isFrequent(c *Cause) bool {
 // LoadOutages adds the open outages that last to in.Causes. Call it after setting Causes, Baseline
 // and Verdicts. The outages may concern any tenant or queue.
 func (in *Input) LoadOutages(ctx context.Context, s *scheduler.Scheduler, judge *failing.OutageJudge) error {
-	replica := internals.Node(s).Replica
+	replica, unrecovered := internals.Node(s).Replica, make(map[string]bool)
 	for _, o := range failing.OpenOutages(replica) {
+		if o.Cause == 0 { // Health reports it, and any error in reading it
+			if run, err := judge.LastFailure(ctx, replica, o); err != nil || run != nil {
+				unrecovered[o.Task] = true
+			}
+			continue
+		}
 		i := slices.IndexFunc(in.Causes, func(c Cause) bool { return c.Cause == o.Cause.String() })
-		if o.Cause == 0 || i >= 0 && in.isFrequent(&in.Causes[i]) {
+		if i >= 0 && in.isFrequent(&in.Causes[i]) {
 			continue
 		}
 
@@ -46,6 +52,7 @@ func (in *Input) LoadOutages(ctx context.Context, s *scheduler.Scheduler, judge 
 			in.Causes = append(in.Causes, newQuietCause(o, run))
 		}
 	}
+	in.unrecovered = unrecovered
 	return nil
 }
 

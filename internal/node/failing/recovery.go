@@ -75,6 +75,9 @@ func (j *OutageJudge) LastFailure(ctx context.Context, r *replica.Replica, o Ope
 	if j.latest == nil {
 		j.latest = make(map[OpenOutage]judgment)
 	}
+	if failure == nil { // the same repair may have ended the task's other outages
+		maps.DeleteFunc(j.latest, func(other OpenOutage, old judgment) bool { return other.Task == o.Task && old.failure != nil })
+	}
 	j.latest[o] = judgment{failure, applied, now}
 	return failure, nil
 }
