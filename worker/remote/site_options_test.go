@@ -69,6 +69,15 @@ var siteOptions = map[string]func(f *hubFixture, site *scheduler.Scheduler){
 		_, err := ship.Enqueue(f.Context(), f.hub, 0, atBerlin, scheduler.FromTask("timeout"))
 		apitest.WantErr(f.T, "Enqueue", err, scheduler.ErrInvalid)
 	},
+	"Expect": func(f *hubFixture, _ *scheduler.Scheduler) { // only a task takes it, and its runs are delegated as usual
+		objective := scheduler.Expect(scheduler.Objective{Within: time.Minute})
+		_, err := ship.Enqueue(f.Context(), f.hub, 0, atBerlin, objective)
+		apitest.WantErr(f.T, "Enqueue", err, scheduler.ErrInvalid)
+
+		id := apitest.Enqueue(f.T, f.hub, scheduler.NewTask[time.Duration, string](ship.Name(), objective), 0, atBerlin).ID()
+		time.Sleep(time.Second)
+		f.want(id, scheduler.Succeeded)
+	},
 	"Requires": func(f *hubFixture, _ *scheduler.Scheduler) {
 		f.want(f.ship(0, scheduler.Requires("site", "berlin", "paris")), scheduler.Succeeded)
 		f.want(f.ship(0, scheduler.Requires("arch")), scheduler.Ready)
