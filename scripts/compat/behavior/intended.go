@@ -3,6 +3,7 @@ package main
 import (
 	"slices"
 	"strings"
+	"time"
 )
 
 // An intendedDifference is a change of behavior that a release documents.
@@ -28,6 +29,7 @@ var intendedDifferences = map[string][]intendedDifference{
 		{"a critical run that is no longer overtaken takes a regular slot instead of an extra one", shieldsCriticalRun},
 		{"RetryNow refuses a run that is still ending", refusesEndingRun},
 		{"the retry of an exclusive run waits for its canceled handler", awaitsExclusiveHandler},
+		{"task_failing outlasts the runs that gave up", outlastsFailedRuns},
 	},
 
 	// Only the self-test compares with 0.9.0, so this list is incomplete.
@@ -141,6 +143,21 @@ func awaitsExclusiveHandler(d *difference) bool {
 		retried := slices.ContainsFunc(between(d.baseline.Events, old.At, d.at+1), func(e event) bool { return e.Action == retryRun || e.Action == retryMany })
 		repeats := func(e event) bool { return isCall(e) && (e.Run == old.Run || strings.HasSuffix(old.Input, "/"+e.Run)) }
 		return retried && d.plan.isExclusive(old) && slices.ContainsFunc(d.missing, repeats) && !slices.ContainsFunc(d.extra, repeats)
+	})
+}
+
+// The baseline had warned of the task too, and no run has succeeded since the last one gave up.
+func outlastsFailedRuns(d *difference) bool {
+	const healthLag = 30 * time.Second
+	return d.extraWarning.Kind == "task_failing" && all(d.extraWarning.Subjects, func(task string) bool {
+		warned := slices.ContainsFunc(d.baseline.Warnings, func(w warning) bool {
+			return w.At < d.at && w.Kind == "task_failing" && slices.Contains(w.Subjects, task)
+		})
+		outcomes := filter(between(d.baseline.Events, 0, d.at+1), func(e event) bool {
+			noticed := e.Detail == "succeeded" && e.At < d.at-healthLag
+			return e.Kind == stateReached && e.Task == task && (noticed || e.Detail == "failed" || e.Detail == "expired")
+		})
+		return warned && len(outcomes) > 0 && outcomes[len(outcomes)-1].Detail != "succeeded"
 	})
 }
 

@@ -76,6 +76,23 @@ func TestIntended_ExecutingRunIsNotReported(t *testing.T) {
 	wantExcused(t, "another kind", differ(t, p, []event{start}, trace{}.warning(3, "schedule_failing", "s"), trace{}), false)
 }
 
+func TestIntended_WarningOutlastsFailedRuns(t *testing.T) {
+	p := programWith(release{Slots: 1})
+	ended := func(at time.Duration, state string) event {
+		return event{At: at, Kind: stateReached, Run: state, Task: mailTask, Detail: state}
+	}
+	failed, recovered := ended(2*time.Minute, "failed"), ended(3*time.Minute, "succeeded")
+	before := trace{}.warning(time.Minute, "task_failing", mailTask)
+	after := before.warning(5*time.Minute, "task_failing", mailTask)
+
+	wantExcused(t, "gave up", differ(t, p, []event{failed}, before, after), true)
+	wantExcused(t, "recovered", differ(t, p, []event{failed, recovered}, before, after), false)
+	wantExcused(t, "canceled", differ(t, p, []event{ended(2*time.Minute, "canceled")}, before, after), false)
+	wantExcused(t, "never reported", differ(t, p, []event{failed}, trace{}, trace{}.warning(5*time.Minute, "task_failing", mailTask)), false)
+	wantExcused(t, "another task", differ(t, p, []event{failed}, before, before.warning(5*time.Minute, "task_failing", "other")), false)
+	wantExcused(t, "ends early", differ(t, p, []event{failed}, after, before), false)
+}
+
 func TestIntended_MissedTicksKeepTheirOrder(t *testing.T) {
 	p := programWith(release{Slots: 1}, action{At: 10, Kind: deploy, Release: &release{Slots: 1}})
 	starts := []event{{Kind: actionReturned, Action: deploy}, {At: 20, Kind: actionReturned, Action: deploy}}
