@@ -30,6 +30,7 @@ var intendedDifferences = map[string][]intendedDifference{
 		{"RetryNow refuses a run that is still ending", refusesEndingRun},
 		{"the retry of an exclusive run waits for its canceled handler", awaitsExclusiveHandler},
 		{"task_failing outlasts the runs that gave up", outlastsFailedRuns},
+		{"an attempt that goes on to wait counts as a success of its task", countsWaitAsSuccess},
 	},
 
 	// Only the self-test compares with 0.9.0, so this list is incomplete.
@@ -158,6 +159,18 @@ func outlastsFailedRuns(d *difference) bool {
 			return e.Kind == stateReached && e.Task == task && (noticed || e.Detail == "failed" || e.Detail == "expired")
 		})
 		return warned && len(outcomes) > 0 && outcomes[len(outcomes)-1].Detail != "succeeded"
+	})
+}
+
+// An attempt was suspended after an unfinished run of the same task had begun to fail.
+func countsWaitAsSuccess(d *difference) bool {
+	return d.missingWarning.Kind == "task_failing" && all(d.missingWarning.Subjects, func(task string) bool {
+		unfinished := d.baseline.unfinished(d.at)
+		returns := filter(between(d.baseline.Events, 0, d.at), func(e event) bool { return e.Kind == handlerReturned && e.Task == task })
+		first := slices.IndexFunc(returns, func(e event) bool {
+			return strings.HasPrefix(e.Detail, "error") && slices.ContainsFunc(unfinished, func(call event) bool { return call.Run == e.Run })
+		})
+		return first >= 0 && slices.ContainsFunc(returns[first:], func(e event) bool { return strings.HasPrefix(e.Detail, "suspension") })
 	})
 }
 

@@ -93,6 +93,23 @@ func TestIntended_WarningOutlastsFailedRuns(t *testing.T) {
 	wantExcused(t, "ends early", differ(t, p, []event{failed}, after, before), false)
 }
 
+func TestIntended_WaitCountsAsSuccess(t *testing.T) {
+	p := programWith(release{Slots: 2})
+	returned := func(at time.Duration, run, detail string) event {
+		return event{At: at, Kind: handlerReturned, Run: run, Task: mailTask, Detail: detail}
+	}
+	failing := []event{called(1, "a"), returned(3, "a", "error scripted")}
+	waits := func(at time.Duration) []event {
+		return append(slices.Clone(failing), returned(at, "b", "suspension or panic"))
+	}
+	warned := trace{}.warning(5, "task_failing", mailTask)
+
+	wantExcused(t, "after the error", differ(t, p, waits(4), warned, trace{}), true)
+	wantExcused(t, "before the error", differ(t, p, waits(2), warned, trace{}), false)
+	wantExcused(t, "no wait", differ(t, p, failing, warned, trace{}), false)
+	wantExcused(t, "a new warning", differ(t, p, waits(4), trace{}, warned), false)
+}
+
 func TestIntended_MissedTicksKeepTheirOrder(t *testing.T) {
 	p := programWith(release{Slots: 1}, action{At: 10, Kind: deploy, Release: &release{Slots: 1}})
 	starts := []event{{Kind: actionReturned, Action: deploy}, {At: 20, Kind: actionReturned, Action: deploy}}
