@@ -57,7 +57,7 @@ func TestEncodeInput_AcceptsExpectedRoundTrips(t *testing.T) {
 	wantUnintended(t, &invoice{Lines: []line{}, Due: time.Now(), Skip: 1, cache: 2}, "")
 	wantUnintended(t, event{Attrs: object{}, cache: []byte{}}, "")
 	wantUnintended(t, event{Attrs: object{
-		"int": 1<<53 - 1, "time": time.Now(), "duration": time.Second, "bytes": []byte{255}, "list": []any{nil, []int{1}}, "nil": []string(nil),
+		"int": int64(1<<53 - 1), "time": time.Now(), "duration": time.Second, "bytes": []byte{255}, "list": []any{nil, []int{1}}, "nil": []string(nil),
 	}}, "")
 	wantUnintended(t, indexed{[]string{"a"}, 1}, "")
 	wantUnintended(t, []address{{Email: "Ann@example.com"}}, "")

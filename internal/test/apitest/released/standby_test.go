@@ -8,9 +8,9 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/cluster/boltlog"
 	"github.com/escapement-go/scheduler/console"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/bolttest"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
@@ -32,7 +32,7 @@ func TestLongStandby_TakesOverWithWrappedLog(t *testing.T) {
 		owner []scheduler.Option
 		open  func(dir string) (cluster.LogStore, error)
 	}{
-		"bolt":    {[]scheduler.Option{scheduler.WithLog(boltlog.Open)}, boltlog.Open},
+		"bolt":    {[]scheduler.Option{scheduler.WithLog(bolttest.Open)}, bolttest.Open},
 		"default": {nil, scheduler.LogSegments}, //nolint:staticcheck // the released way to wrap the default store
 	} {
 		t.Run(name, func(t *testing.T) {
