@@ -180,9 +180,8 @@ func (e *Evaluator) openAlerts(ctx context.Context, kind string) (alerts []Alert
 // isOutdated reports whether a is a health alert about a schedule or task that no longer
 // fails. Health lags by up to a minute, so it outlasts the alert that made it redundant.
 func (in *Input) isOutdated(a *Alert) bool {
-	if a.problem().Is(health.TaskGaveUp) {
-		_, retrying := in.Verdicts[failing.Job{Task: a.Values.Task}]
-		return !retrying && in.unrecovered != nil && !in.unrecovered[a.Values.Task]
+	if a.problem().HasText(health.TaskGaveUp) {
+		return in.unrecovered != nil && !in.unrecovered[a.Values.Task]
 	}
 	_, stillFails := in.Verdicts[failing.Job{Schedule: a.Values.Schedule}]
 	return a.problem().Is(health.ScheduleFailed) && !stillFails
