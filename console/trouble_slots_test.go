@@ -53,6 +53,7 @@ func TestLongTrouble_TimeoutsThatStarveAnotherQueue(t *testing.T) {
 						clock.Sleep(ctx, timeout*2/3)
 						return tc.err
 					}))
+				time.Sleep(3 * time.Second) // a check at the instant of a timeout could count a slot that is changing hands
 				apitest.NoError(t, apitest.ErrOf(order.EnqueueMany(t.Context(), s, make([]int, 90))))
 				time.Sleep(time.Second)
 				apitest.Enqueue(t, s, greet, "Mei", scheduler.InQueue(tc.otherQueue))
