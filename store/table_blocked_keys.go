@@ -177,26 +177,26 @@ func (s *State) rebuildAdmission() {
 }
 
 // BlockedKeys implements [storebridge.EndlessRetries].
-func (r retryReader) BlockedKeys(queue string, tenants []string, limit int) (oldest []storebridge.BlockedKey, total int) {
-	s, x := r.state, &r.state.blockedKeys
+func (x retryReader) BlockedKeys(queue string, tenants []string, limit int) (oldest []storebridge.BlockedKey, total int) {
+	s, index := x.state, &x.state.blockedKeys
 	var first []runSortKey
 	take := func(list []runSortKey) {
 		first = append(first, list[:min(len(list), limit)]...)
 		total += len(list)
 	}
 	if len(tenants) == 0 {
-		take(x.byQueue[queue])
+		take(index.byQueue[queue])
 	}
 	for _, tenant := range slices.Compact(slices.Sorted(slices.Values(tenants))) {
-		take(x.byTenant[KeyID{Queue: queue, Tenant: tenant}])
+		take(index.byTenant[KeyID{Queue: queue, Tenant: tenant}])
 	}
 	slices.SortFunc(first, runSortKey.compare)
 
 	for _, e := range first[:min(len(first), limit)] {
 		key := s.admission.keys.get(s.LiveRun(e.id).KeyID())
-		h := x.holders[key.hash]
+		h := index.holders[key.hash]
 		blocked := storebridge.BlockedKey{Key: h.key.Key, Tenant: h.key.Tenant, Holder: e.id, Failing: e.id, Waiting: int(key.length - key.active)}
-		if _, stillFailing := x.failing[h.latest]; stillFailing {
+		if _, stillFailing := index.failing[h.latest]; stillFailing {
 			blocked.Failing = h.latest
 		}
 		oldest = append(oldest, blocked)

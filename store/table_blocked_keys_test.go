@@ -2,6 +2,7 @@ package store_test
 
 import (
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/escapement-go/scheduler/internal/storebridge/storeops"
@@ -29,11 +30,11 @@ func TestBlockedKeys_ListOldestUntilTheySucceed(t *testing.T) {
 	want := func(keys string, total int) {
 		t.Helper()
 		oldest, n := storeops.Table.EndlessRetries(m.s).BlockedKeys(mail.Queue, nil, 2)
-		got := ""
+		var listed strings.Builder
 		for _, k := range oldest {
-			got += k.Key
+			listed.WriteString(k.Key)
 		}
-		if got != keys || n != total {
+		if got := listed.String(); got != keys || n != total {
 			t.Errorf("got the keys %q of %d, want %q of %d", got, n, keys, total)
 		}
 	}

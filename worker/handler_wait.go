@@ -52,7 +52,7 @@ func yieldBatchSlot(ctx context.Context) (resume func(context.Context) error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.testClock.NoteChange()
-	p.yieldSlotLocked(call, now)
+	p.yieldSlotLocked(call, now) //nolint:contextcheck // the handlers that it starts have their own contexts
 
 	return func(ctx context.Context) error {
 		p.mu.Lock()
