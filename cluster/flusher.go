@@ -252,6 +252,7 @@ func (f *stateFlusher) commitLocked() error {
 	}
 	if err != nil {
 		f.failures++
+		_ = f.node.verifyOwner() // Storage may be the first to notice a takeover, which halts the node
 		f.recordFailure(err)
 		return f.fault.Load()
 	}

@@ -264,8 +264,11 @@ func (n *Node) stepDown(err error) {
 }
 
 // storageRejection returns the error for calls during a disk fault. In a cluster it
-// is ErrNotLeader, so callers retry on the next leader.
+// is ErrNotLeader, so callers retry on the next leader. A halted node returns ErrParked.
 func (n *Node) storageRejection(fault *StorageError) error {
+	if err := n.haltState.err(); err != nil { // unlike the fault, a halt is permanent
+		return err
+	}
 	if n.conns != nil {
 		return ErrNotLeader
 	}
