@@ -214,8 +214,8 @@ func TestOwner_NetworkClientsGainNoRights(t *testing.T) {
 	}
 }
 
-// The file holds the requests of release 0.9.0, whose owners reject anything more. Never
-// change it: if this test fails, omit the new field from calls that do not need it.
+// The file holds the requests of releases 0.9.0 and 0.10.0, whose owners reject anything more.
+// Never change it: if this test fails, omit the new field from calls that do not need it.
 func TestStandby_SendsReleasedRequests(t *testing.T) {
 	d, ctx := newSharedDir(t)
 	d.start(scheduler.WithTasks("idle"))
