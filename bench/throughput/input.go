@@ -53,6 +53,9 @@ func newWorkload[In any](name string, in In) *taskWorkload[In] {
 	if *objectives {
 		defaults = append(defaults, scheduler.Expect(scheduler.Objective{Within: 10 * time.Minute, Tolerate: 0.02, Every: time.Hour}))
 	}
+	if *edition {
+		defaults = append(defaults, scheduler.Timeout(10*time.Minute))
+	}
 	return &taskWorkload[In]{scheduler.NewJob[In](name, defaults...), realistic.NewTaskSet[In](defaults...), in}
 }
 

@@ -3,7 +3,8 @@
 // -realistic, jobs have the options, logs and telemetry of an application.
 //
 //	go run ./throughput [-n runs] [-d time] [-case many|single|both] [-input struct|text] [-attempts n] [-takes time] [-repeat n]
-//	    [-realistic | -limits none,queue,tenants,keys,ordered,debounced,delayed,all] [-objectives] [-debounce time] [-cpuprofile prefix]
+//	    [-realistic | -limits none,queue,tenants,keys,ordered,debounced,delayed,all] [-objectives] [-edition]
+//	    [-debounce time] [-cpuprofile prefix]
 package main
 
 import (
@@ -40,6 +41,7 @@ var (
 
 	realisticJobs = flag.Bool("realistic", false, "run 20 tasks with tenants, unique keys, metadata, a log line and telemetry")
 	objectives    = flag.Bool("objectives", false, "give every task an objective")
+	edition       = flag.Bool("edition", false, "use edition 2027, and give every task the timeout that it requires")
 )
 
 const (
@@ -215,6 +217,9 @@ func (k *enqueueScenario) options(done *cpuSampler) []scheduler.Option {
 	opts := append(k.limit.options(), inputs[*kind]().handlers(done)...)
 	if *slots > 0 {
 		opts = append(opts, scheduler.WithConcurrency(*slots))
+	}
+	if *edition {
+		opts = append(opts, scheduler.WithEdition(2027))
 	}
 	return opts
 }
