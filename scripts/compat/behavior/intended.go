@@ -168,7 +168,8 @@ func countsWaitAsSuccess(d *difference) bool {
 		unfinished := d.baseline.unfinished(d.at)
 		returns := filter(between(d.baseline.Events, 0, d.at), func(e event) bool { return e.Kind == handlerReturned && e.Task == task })
 		first := slices.IndexFunc(returns, func(e event) bool {
-			return strings.HasPrefix(e.Detail, "error") && slices.ContainsFunc(unfinished, func(call event) bool { return call.Run == e.Run })
+			failed := strings.HasPrefix(e.Detail, "error") || e.Detail == "panic"
+			return failed && slices.ContainsFunc(unfinished, func(call event) bool { return call.Run == e.Run })
 		})
 		return first >= 0 && slices.ContainsFunc(returns[first:], func(e event) bool { return strings.HasPrefix(e.Detail, "suspension") })
 	})

@@ -108,6 +108,10 @@ func TestIntended_WaitCountsAsSuccess(t *testing.T) {
 	wantExcused(t, "before the error", differ(t, p, waits(2), warned, trace{}), false)
 	wantExcused(t, "no wait", differ(t, p, failing, warned, trace{}), false)
 	wantExcused(t, "a new warning", differ(t, p, waits(4), trace{}, warned), false)
+
+	failing[1].Detail = "panic"
+	wantExcused(t, "after a panic", differ(t, p, waits(4), warned, trace{}), true)
+	wantExcused(t, "only panics", differ(t, p, append(failing, returned(4, "b", "panic")), warned, trace{}), false)
 }
 
 func TestIntended_MissedTicksKeepTheirOrder(t *testing.T) {

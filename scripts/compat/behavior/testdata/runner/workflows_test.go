@@ -21,6 +21,7 @@ func (h *handlers) workflow(ctx context.Context, input string) (_ string, err er
 
 	time.Sleep(c.moment())
 	if err = h.runSteps(ctx, c); err == nil {
+		result = "panic" // the script does not suspend
 		own := c
 		own.earlier = h.count(c.Run + " end") // replays do not advance the script
 		err = h.execute(ctx, own)
