@@ -16,7 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// The input of remit says whether it works. It gives up after eight minutes.
+// The input of remit determines whether it succeeds. It gives up after eight minutes.
 var (
 	remit        = scheduler.NewJob[bool]("remit", scheduler.Retry(scheduler.Backoff{Initial: 2 * time.Minute, Factor: 1, Jitter: scheduler.NoJitter, Attempts: 5}))
 	remitHandler = scheduler.WithFunc(remit, func(_ context.Context, works bool) error {
@@ -143,7 +143,8 @@ func TestLongRecovery_PartialOutageOutlastsBaselineAndLull(t *testing.T) {
 	})
 }
 
-// At night, 15 failures per period are fewer than 20, and no spike after those of the day.
+// At night, 15 failures per period are below the threshold of 20, and are not a spike compared with
+// the day's failures.
 func TestLongRecovery_TotalOutageOutlastsBaselineAndLull(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var hook webhookReceiver
@@ -158,7 +159,7 @@ func TestLongRecovery_TotalOutageOutlastsBaselineAndLull(t *testing.T) {
 	})
 }
 
-// Nobody is at fault: a batch with the usual share of bad inputs ends with one.
+// Nothing is broken: a batch has the usual share of bad inputs, and its last input is one of them.
 func TestLongRecovery_UsualFailuresHoldNoAlert(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var hook webhookReceiver

@@ -27,7 +27,7 @@ var (
 )
 
 // refusedUntil handles syncShop in five seconds, or at once if its input is not zero. Before end,
-// it asks for the time left, up to longest.
+// it returns RetryAfter with the remaining time, capped at longest.
 func refusedUntil(end time.Time, longest time.Duration) scheduler.Option {
 	return scheduler.WithFunc(syncShop, func(_ context.Context, input int) error {
 		if left := time.Until(end); left > 0 {

@@ -22,7 +22,7 @@ import (
 // An alertBoard is a mock of Alertmanager or PagerDuty that tracks which alerts are open.
 type alertBoard struct {
 	mu   sync.Mutex
-	open map[string]boardEntry // by what the receiver identifies an alert by
+	open map[string]boardEntry // keyed by the receiver's identifier for the alert
 }
 
 type boardEntry struct {

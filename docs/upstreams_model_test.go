@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// A serviceModel answers requests in virtual time, and records what it received.
+// A serviceModel responds to requests in virtual time, and records them.
 type serviceModel struct {
 	latency time.Duration
 
@@ -25,7 +25,7 @@ type serviceModel struct {
 	last     map[string]time.Duration // of each customer's accepted requests
 }
 
-// call sends a request. A refusal is immediate.
+// call sends a request. A rejection returns immediately.
 func (m *serviceModel) call(ctx context.Context, customer string) (*http.Response, error) {
 	response := m.receive(customer)
 	if response.StatusCode != http.StatusOK {
@@ -57,7 +57,7 @@ func (m *serviceModel) receive(customer string) *http.Response {
 	return &http.Response{StatusCode: status, Status: http.StatusText(status), Header: http.Header{"Retry-After": {retryAfter}}, Body: http.NoBody}
 }
 
-// want checks the refused requests, and when the customer's last one was accepted.
+// want checks the number of rejected requests, and when the customer's last one was accepted.
 func (m *serviceModel) want(t *testing.T, maxRefused int, customer string, doneBy time.Duration) {
 	t.Helper()
 	if m.refused > maxRefused || m.last[customer] > doneBy {

@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// countedRuns returns how many unfinished runs each objective counts.
+// countedRuns returns the number of unfinished runs that each objective counts.
 func countedRuns(s *store.State) map[string]int64 {
 	const never = math.MaxInt64 / 2
 	counts, objectives := make(map[string]int64), storeops.Table.Objectives(s)

@@ -43,7 +43,7 @@ const (
 	isCanceled
 )
 
-// A fate is when and how a run ends.
+// A fate holds the time and outcome with which a run finishes.
 type fate struct {
 	at time.Duration
 	outcome

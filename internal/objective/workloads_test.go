@@ -175,7 +175,7 @@ type incident struct {
 	name     string
 	goal     target
 	outage   outage
-	deadline time.Duration // for the first page, or 0 if no run misses, so that there is none
+	deadline time.Duration // for the first page; 0 if no run misses, so no page is expected
 	setUp    func(m *model, o outage)
 
 	retried bool   // an operator retries the failed runs afterward
@@ -183,7 +183,8 @@ type incident struct {
 	tenant  string // at fault
 }
 
-// mailUnless returns the set-up of mail whose runs get a fate from fault during the outage, if it has one.
+// mailUnless returns the setup for a mail workload. During the outage, fault decides the outcome of
+// each run for which it returns true.
 func mailUnless(fault func(m *model, o outage, tenant string) (fate, bool)) func(*model, outage) {
 	return func(m *model, o outage) {
 		m.arrivals(2, func() {

@@ -83,7 +83,7 @@ func TestEncodeInput_FindsEveryLoss(t *testing.T) {
 	wantUnintended(t, customer{address{Country: "DE"}, "Ann"}, "customer.Name")
 }
 
-// BenchmarkEncodeInput compares the cost of examining each input with that of a sample.
+// BenchmarkEncodeInput compares the cost of examining every input with the cost of sampling.
 func BenchmarkEncodeInput(b *testing.B) {
 	payload.Follow(2027)
 	benchmarkInput(b, "struct", line{"A-1234", 1999})

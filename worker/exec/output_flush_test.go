@@ -40,7 +40,7 @@ func TestOutputWriter_FlushesUnfinishedLine(t *testing.T) {
 	})
 }
 
-// Wherever a program stalls, the log and the result hide what they would without a flush.
+// Wherever a program stalls, a flush must not reveal a secret in the log or the result.
 func TestLongOutputWriter_FlushRevealsNoSecret(t *testing.T) {
 	const password = `pa"ss/wörd&pa"ss-0123456789`
 	secrets := newRedactor(map[string]string{"A": password, "B": "abcabc", "C": "bcabcd-x", "D": "nnnnnn\nsecond line"})

@@ -18,7 +18,7 @@ import (
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
-// refuseOnce returns an endpoint that answers its first request with status and header, and
+// refuseOnce returns an endpoint that responds to its first request with status and header, and to
 // later ones with 200. It counts the requests.
 func refuseOnce(t *testing.T, status int, header map[string]string) (exec.Endpoint, *atomic.Int32) {
 	t.Helper()

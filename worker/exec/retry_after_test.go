@@ -59,7 +59,7 @@ func TestHTTP_WaitsForFractionOfSecond(t *testing.T) {
 	}, schedulertest.RealIO(), exec.WithHTTP(task, endpoint))
 }
 
-// The server refuses the tick of minute 1, and accepts requests again at 6:30.
+// The server rejects the tick of minute 1, and accepts requests again at 6:30.
 func TestLongHTTP_ReplacingTickInheritsDelay(t *testing.T) {
 	task := exec.HTTP("fetch", apitest.ExactBackoff(time.Hour, 2), scheduler.ExpireAfter(10*time.Second), scheduler.TotalTimeout(2*time.Hour))
 	define := func(t *testing.T, s *schedulertest.Scheduler, body string) {

@@ -15,7 +15,7 @@ import (
 
 var startingFlow = scheduler.NewTask[bool, string]("starting", apitest.ExactBackoff(time.Second, 1))
 
-// startsEcho starts a run, and waits for it if asked to.
+// startsEcho starts a run, and waits for it if its input is true.
 func startsEcho(opts ...scheduler.RunOption) func(context.Context, bool) (string, error) {
 	return func(ctx context.Context, waits bool) (string, error) {
 		run, err := apitest.Echo.Start(ctx, "echo", "hello", opts...)

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// differ returns the first difference between two traces that begin alike.
+// differ returns the first difference between two traces that both begin with common.
 func differ(t *testing.T, p *plan, common []event, baseline, candidate trace) *difference {
 	t.Helper()
 	baseline.Events, candidate.Events = slices.Concat(common, baseline.Events), slices.Concat(common, candidate.Events)

@@ -59,7 +59,7 @@ func TestLongEdition_MixedClusterLosesNothing(t *testing.T) {
 				for _, note := range []string{"", "fragile"} {
 					name := fmt.Sprint(round, id, note)
 					f, err := transfer.Enqueue(t.Context(), w.Nodes[id], stockMove{name, note})
-					if named[id] && note != "" { // whichever node leads
+					if named[id] && note != "" { // regardless of which node is the leader
 						apitest.WantErr(t, name, err, scheduler.ErrInvalid)
 						continue
 					}

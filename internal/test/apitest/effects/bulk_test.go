@@ -20,8 +20,8 @@ var (
 	inOrder   = []scheduler.RunOption{scheduler.InQueue("ordered"), scheduler.Key(private)}
 )
 
-// crawls works for an hour. Its input says what it does when it is canceled. In an ordered
-// queue, Cancel waits briefly for that.
+// crawls works for an hour. Its input selects its reaction to a cancellation. In an ordered queue,
+// Cancel waits briefly for that reaction.
 func crawls() scheduler.Option {
 	return scheduler.WithFunc(crawl, func(ctx context.Context, onCancel string) error {
 		if clock.Sleep(ctx, time.Hour) {

@@ -142,7 +142,7 @@ func TestHandlerCause_OfBatchFollowsRemoteWorker(t *testing.T) {
 	})
 }
 
-// A workflow must not mistake the end of a step for that of its own context, also on replay.
+// A workflow must not mistake a step's cancellation or timeout for its own, even on replay.
 func TestHandlerCause_StaysOutOfStepErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		crawl, replays := scheduler.NewJob[int]("crawl", scheduler.Timeout(scheduler.NoTimeout)), 0

@@ -323,8 +323,8 @@ func TestContinueAsNew_RefusalFailsRunWithoutSteps(t *testing.T) {
 	})
 }
 
-// The first release records a lossy step, which the second replays. The second refuses another,
-// which the third accepts.
+// The first release records a lossy step, which the second replays. The second rejects another
+// lossy step, which the third accepts.
 func TestEdition_IsAddedAndRemovedWithWorkInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var o payOffice

@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	// encodeVideo is the handler's definition, and urgentVideo that of a producer.
+	// encodeVideo is the handler's definition of the task, and urgentVideo is a producer's.
 	encodeVideo = scheduler.NewJob[string]("video", scheduler.InQueue("media"), scheduler.Timeout(time.Minute), scheduler.Priority(scheduler.Low), scheduler.Meta("team", "media"))
 	urgentVideo = scheduler.NewJob[string]("video", scheduler.Priority(scheduler.High))
 

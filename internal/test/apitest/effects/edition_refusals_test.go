@@ -20,7 +20,8 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-// wantRefusal checks that err is a refusal that names remedy, or that it is nil if refused is false.
+// wantRefusal checks that the edition rejected a call with an error that names remedy. If refused
+// is false, err must be nil.
 func wantRefusal(t *testing.T, what string, err error, refused bool, remedy string) {
 	t.Helper()
 	if !refused {

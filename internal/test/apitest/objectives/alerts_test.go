@@ -217,7 +217,7 @@ func (s *shop) run(d time.Duration) {
 	}
 }
 
-// suffer checks that an incident pages once within deadline, and is resolved only after it has ended.
+// suffer checks that an incident pages once within deadline, and is resolved only after it is over.
 func (s *shop) suffer(deadline, lasts time.Duration, cause string, setBroken func(bool)) {
 	s.Helper()
 	s.pager.want(s.T, "before the incident")

@@ -50,7 +50,7 @@ func TestLongDeploy_AppliesObjectiveToStoredRuns(t *testing.T) {
 	})
 }
 
-// A restart would count the runs anew, so the change comes from a worker.
+// A restart would recount the runs, so the change comes from a worker.
 func TestLongRemoteWorker_ShorterDeadlineAppliesAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("charge"))

@@ -63,7 +63,7 @@ func TestBreaker_RareRetryAfterDelaysOnlyItsRun(t *testing.T) {
 	})
 }
 
-// A preference for repeatable probes must not starve a queue that has none.
+// The preference for retryable probes must not starve a queue that has only at-most-once runs.
 func TestBreaker_ProbesWithAtMostOnceRunIfNoOtherIsDue(t *testing.T) {
 	runCases(t, breakerScopes, func(t *testing.T, a *app, q scheduler.Queue) {
 		a.deploy(scheduler.WithQueue("api", q), scheduler.WithFunc(notice, failUnlessGood))
@@ -106,7 +106,8 @@ func TestLongBreaker_TrippedByRetryAfterStillAlerts(t *testing.T) {
 	})
 }
 
-// Released clients reject unknown fields in a breaker, and programs compare what they read.
+// Released clients reject unknown fields in a breaker, and programs compare the settings that they
+// read back.
 func TestBreaker_ReadsBackWithoutNewSettings(t *testing.T) {
 	runApp(t, func(t *testing.T, a *app) {
 		want := scheduler.Breaker{Share: 0.5, Min: 10, Within: time.Minute}

@@ -174,7 +174,7 @@ func TestLongWebhook_IgnoresBodyOfSuccessfulResponse(t *testing.T) {
 	})
 }
 
-// A filter may depend on the time, so its answer cannot be cached.
+// A filter may depend on the time, so its result cannot be cached.
 func TestFilter_IsAskedAgainWhileAlertLasts(t *testing.T) {
 	runApp(t, func(t *testing.T, a *app) {
 		var pager receiver

@@ -77,7 +77,7 @@ func (r *scriptedRelease) perform(ctx context.Context, actions []string) (err er
 			err = scheduler.Permanent(errBroken)
 		case "inside": // the rest, in an inline step
 			return apitest.ErrOf(scheduler.Step(ctx, name, rest))
-		case "branch": // the rest, beside another branch
+		case "branch": // the rest, concurrently with another branch
 			idle := scheduler.Go(ctx, "idle", func(ctx context.Context) (int, error) { return 0, scheduler.Sleep(ctx, "idle", 10*time.Minute) })
 			return apitest.ErrOf(scheduler.WaitAll(ctx, []scheduler.Future[int]{idle, scheduler.Go(ctx, name, rest)}))
 		case "goroutine":

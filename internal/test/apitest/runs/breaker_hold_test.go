@@ -29,7 +29,7 @@ var (
 	}
 )
 
-// A partnerAPI answers the calls of callPartner. A success takes 200 ms, and an error 50 ms.
+// A partnerAPI serves the calls of callPartner. A success takes 200 ms, and an error 50 ms.
 type partnerAPI struct {
 	began  time.Time
 	varies bool // a success takes between 100 and 300 ms
@@ -166,7 +166,7 @@ func TestLongHold_WastesFewCallsUnderSharedQuota(t *testing.T) {
 
 		apitest.WantEqual(t, "successes", len(api.successes("order")), 1800)
 		t.Logf("wasted calls: %d", api.wasted())
-		if limit := 2 * 29; api.wasted() > limit { // one refusal starts each of 29 holds, and another may be under way
+		if limit := 2 * 29; api.wasted() > limit { // one refusal starts each of 29 holds, and another may be in flight
 			t.Errorf("got %d wasted calls, want at most %d", api.wasted(), limit)
 		}
 	})

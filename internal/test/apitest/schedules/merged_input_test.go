@@ -88,8 +88,8 @@ func TestMergedInput_WarnsIfOldLabelsMayPreventAnAttempt(t *testing.T) {
 	})
 }
 
-// The first attempt of the run of minute 10 asks to be called again at minute 35. A deploy changes
-// the input in between, so the ticks of minutes 20 and 30 merge into it.
+// The first attempt of the run of minute 10 requests a retry at minute 35. A deploy changes the
+// input in between, so the ticks of minutes 20 and 30 merge into it.
 func TestLongMergedInput_DependsOnNextAttempt(t *testing.T) {
 	type attempt = func(context.Context) error
 	errDown := errors.New("the bank is down")
