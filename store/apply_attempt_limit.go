@@ -2,10 +2,10 @@ package store
 
 import "github.com/escapement-go/scheduler/internal/format"
 
-// A workflow that runs out of attempts starts its cleanup, although nobody decided that. So the
-// process that executes it may ask to lift the default limit; see [AddSteps].LiftAttempts. The
-// rules here decide to which runs that applies. The result is stored in their options, and
-// holds whichever process executes them later.
+// A workflow that runs out of attempts starts its cleanup, even if the program never chose a limit.
+// To prevent that, the process that executes it may request that the default limit be lifted; see
+// [AddSteps].LiftAttempts. This file decides which runs are eligible. The result is stored in their
+// options, so it applies regardless of which process executes them later.
 
 // defaultAttempts is the attempt limit of a run whose program chose none.
 const defaultAttempts = 25
@@ -16,7 +16,7 @@ type attemptLimit struct {
 	chosen, lifted bool
 }
 
-// The limits that stand for the default one.
+// The three states of the default limit: implicit, chosen explicitly, and lifted.
 var (
 	defaultLimit = attemptLimit{attempts: defaultAttempts}
 	chosenLimit  = attemptLimit{attempts: defaultAttempts, chosen: true}
@@ -68,11 +68,11 @@ func (s *Spec) isLiftable() bool {
 }
 
 // isIndependent reports whether r belongs to no workflow, schedule or hub. A scheduled run that
-// never ended would block the later ticks, and a site cannot tell what waits for it at the hub.
+// retried forever would block later ticks, and a site cannot see which runs depend on r at the hub.
 func (r *Run) isIndependent() bool { return r.CanContinue() && r.HubSource() == nil }
 
-// mayLiftAttempts reports whether the process that executes workflow r can lift its limit. That
-// of a child workflow is settled when it is declared.
+// mayLiftAttempts reports whether the process that executes workflow r can lift its limit. A child
+// workflow's limit is decided when the child is declared.
 func (r *Run) mayLiftAttempts() bool { return r.Spec.isLiftable() && r.isIndependent() }
 
 // isRequired reports whether the failure of s is meant to affect its workflow. Otherwise
@@ -96,7 +96,8 @@ func (h *workflowStepCommandHandler) liftWorkflow(r *Run) Result {
 }
 
 // liftedWorkflowSpec returns the options of the running workflow r after a request to lift its
-// limit. A choice of its task is copied to them, so that the process need not ask again.
+// limit. If the task chose its limit explicitly, the options record that, so that the process does
+// not repeat the request.
 func (h *workflowStepCommandHandler) liftedWorkflowSpec(r *Run) *Spec {
 	if !r.mayLiftAttempts() {
 		return r.Spec
@@ -130,8 +131,9 @@ func (h *workflowStepCommandHandler) mayLiftSteps(r *Run) bool {
 	return r.isIndependent()
 }
 
-// liftedStepSpec returns the options of the new step n, whose workflow passed mayLiftSteps.
-// The task's registration has the choice of a handler in another process.
+// liftedStepSpec returns the options of the new step n, whose workflow passed mayLiftSteps. It also
+// checks the task's registered defaults, since a handler in another process may have chosen a
+// limit.
 func (h *workflowStepCommandHandler) liftedStepSpec(n *NewStep, spec *Spec) *Spec {
 	if n.Step.Kind != StepTask || !n.Step.isRequired() || n.Run.ChosenAttempts || !spec.isLiftable() {
 		return spec
@@ -142,9 +144,9 @@ func (h *workflowStepCommandHandler) liftedStepSpec(n *NewStep, spec *Spec) *Spe
 	return h.specs.withLimit(spec, liftedLimit)
 }
 
-// restoreLimitIfLeftBehind gives n, the updated copy of a run whose attempt failed, the default
-// limit again if it is a step that an enclosing workflow no longer needs. Waiting for a failure
-// spares a returning handler from rewriting all its steps.
+// restoreLimitIfLeftBehind restores the default limit of n, the updated copy of a run whose attempt
+// failed, if it is a step that an enclosing workflow no longer needs. Doing this only after a
+// failure avoids rewriting all of a workflow's steps when its handler returns.
 func (h *attemptCommandHandler) restoreLimitIfLeftBehind(n *Run) {
 	if !n.Spec.LiftedAttempts {
 		return

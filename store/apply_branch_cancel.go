@@ -80,8 +80,8 @@ func (h *workflowStepCommandHandler) liveTaskStep(run, id RunID) *Run {
 	return nil
 }
 
-// cancelWithBranch cancels step r, unless cleanup may have to revert the work that it has
-// under way. blanketUndo means that an undo step of its workflow might read any result.
+// cancelWithBranch cancels step r, unless it has work in progress that cleanup may have to revert.
+// blanketUndo means that an undo step of its workflow might read any result.
 func (h *workflowStepCommandHandler) cancelWithBranch(r *Run, blanketUndo bool) {
 	last := r.lastAttempt()
 	underWay := r.State == Running || r.hasSteps() || last != nil && last.Outcome.abandoned()

@@ -2,9 +2,9 @@ package store
 
 import "slices"
 
-// A handler may store a signal wait before it blocks, because it has published the wait's ID.
-// Such an early wait receives signals, but has no deadlines until it is started. An attempt that
-// fails or is lost before it blocks therefore uses none of the time to answer.
+// A handler that publishes the ID of a signal wait may store that wait before it blocks. Such an
+// early wait receives signals, but its deadlines do not run until a later command starts them. So
+// if an attempt fails or is lost before it blocks, the sender still has the full time to signal.
 
 func usesEarlyWaits(c *Command) bool {
 	return c.Steps != nil && c.Steps.Waits != nil && len(c.Steps.Waits.Early)+len(c.Steps.Waits.StartEarly) > 0
@@ -25,7 +25,8 @@ func (f *runFinalizer) isEarlyWait(r *Run) bool {
 	return parent != nil && slices.Contains(parent.Waits().Early, r.ID)
 }
 
-// startEarlyWaits starts the deadlines of those of ids that are early waits of a workflow.
+// startEarlyWaits starts the deadlines of the workflow run's early waits that are listed in ids. It
+// ignores other IDs.
 func (f *runFinalizer) startEarlyWaits(run RunID, ids []RunID) {
 	if len(ids) == 0 {
 		return
@@ -60,7 +61,8 @@ func (f *runFinalizer) startDeadlines(wait *Run) {
 	n := wait.mutableCopy()
 	f.makeDue(&n)
 
-	// A wait that holds a signal expires only once that is rejected.
+	// A wait that holds a signal must not expire unless that signal is rejected, so move its expiry
+	// to the held signal.
 	parent := f.runs.LiveRun(wait.Step.Parent)
 	if at := slices.IndexFunc(parent.Waits().Held, func(h HeldSignal) bool { return h.Step == wait.ID }); at >= 0 {
 		held := slices.Clone(parent.Waits().Held)

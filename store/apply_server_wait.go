@@ -2,12 +2,12 @@ package store
 
 import "github.com/escapement-go/scheduler/internal/format"
 
-// Under [OverlapReplace], a tick must not repeat an HTTP request sooner than its server
-// allowed. A scheduled run therefore keeps the server's delay in a [ServerWait], and passes it
-// on to the run of the tick that replaces it. If the request may have changed, the tick starts
-// at once: that costs one refused request at worst, whereas a wait would delay a correction.
+// Under [OverlapReplace], a tick must not repeat an HTTP request sooner than its server allowed. A
+// scheduled run therefore keeps the server's delay in a [ServerWait], and passes it on to the run
+// of the tick that replaces it. If the request may have changed, the tick starts at once: that
+// costs one rejected request at worst, whereas a wait would delay a correction.
 
-// serverWait returns the wait that rep, a report of run r, asks of later ticks, or nil.
+// serverWait returns the wait that rep, a report of run r, imposes on later ticks, or nil.
 func (h *attemptCommandHandler) serverWait(r *Run, rep *Report) *ServerWait {
 	scheduled := r.More != nil && r.More.Schedule != ""
 	if !scheduled || rep.Outcome != OutcomeRetryAfter || rep.ServerDelay <= 0 || !format.InheritedServerWait.Open(h) {
@@ -24,8 +24,8 @@ func (r *Run) clearServerWait() {
 	}
 }
 
-// serverWaitEnd returns when the server's delay ends for the scheduled run r, in ns elapsed,
-// or 0 if it has none. A caller who makes the run due sooner also shortens the delay.
+// serverWaitEnd returns when the server's delay ends for the scheduled run r, in ns elapsed, or 0
+// if r has no such delay. Rescheduling the run to an earlier time also shortens the delay.
 func (s *stateMachineContext) serverWaitEnd(r *Run) int64 {
 	if r.More.ServerWait == nil {
 		return 0
@@ -69,7 +69,8 @@ func (r *Run) postponeUntil(wait *ServerWait) {
 }
 
 // keepsHandlers reports whether a session still has the handlers with which it executed the lease
-// fence. Only its process knows an HTTP task's endpoint, which a restart or a reload may change.
+// fence. An HTTP task's endpoint exists only in that process, so a restart or a reload may change
+// it.
 func (t *sessionTable) keepsHandlers(session, fence uint64) bool {
 	ses := t.byID[session]
 	return ses != nil && !ses.Ended && !ses.Stops && ses.ReloadFence < fence

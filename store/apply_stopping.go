@@ -2,10 +2,10 @@ package store
 
 import "github.com/escapement-go/scheduler/internal/format"
 
-// countStopping lists the handler of r, whose lease has been revoked, if anything must wait for
-// it. n is the record that replaced r. The handler keeps counting toward its limits and its
-// schedule's overlap policy if its worker has asked for that, unless it is waiting and so has no
-// permit to keep. An exclusive handler also delays the retry that would repeat it.
+// countStopping adds the handler of r, whose lease has been revoked, to the [stoppingTable] if
+// anything must wait for it. n is the record that replaced r. If the worker's session has
+// CountsCanceled, the handler keeps counting toward its limits and its schedule's overlap policy,
+// unless it is waiting and so holds no permit. An exclusive handler also delays a retry of its run.
 func (f *runFinalizer) countStopping(r, n *Run) {
 	ses := f.scheduleHandler.sessions.byID[r.Session]
 	if ses == nil {
@@ -57,7 +57,7 @@ func (f *runFinalizer) suspendDeadlines(r *Run) {
 	}
 }
 
-// yieldStopping releases the permit of h, an entry of the [stoppingTable], for good.
+// yieldStopping permanently releases the permit of h, an entry of the [stoppingTable].
 func (f *runFinalizer) yieldStopping(h *Run) {
 	f.removeStopping(h)
 	if h.Spec.Exclusive {

@@ -39,8 +39,8 @@ func (r *Run) mayIgnoreFailures() bool {
 	return !unsuccessful && st.Follow.IsZero() && !r.Spec.broadcasts()
 }
 
-// updateUnreceived follows [Steps.updateWaits], before which the waits were old. It removes the
-// steps that the handler has received, and dates the failures of branches.
+// updateUnreceived is called after [Steps.updateWaits], with the previous waits in old. It removes
+// the failures that the handler has received, and timestamps the failures of branches.
 func (st *Steps) updateUnreceived(old *Waits, now int64) {
 	handled := func(f UnreceivedFailure) bool { return st.Waits.Handled.Has(f.Number) }
 	if slices.ContainsFunc(st.Unawaited, handled) {
@@ -69,8 +69,9 @@ func (w *Waits) failedBranches() []UnreceivedFailure {
 	return w.Branches.Failed
 }
 
-// oldestUnreceived returns the oldest failure that run r has not received, or nil if it has none
-// or has failed itself. final means that its handler has returned, and so never will.
+// oldestUnreceived returns the oldest failure that run r has not received. It returns nil if there
+// is no such failure, or if r itself has failed. final means that the handler has returned, and so
+// will never receive it.
 func oldestUnreceived(r *Run) (oldest *UnreceivedFailure, final bool) {
 	st := r.Steps()
 	if st == nil || len(st.Unawaited)+len(r.Waits().failedBranches()) == 0 || !r.mayIgnoreFailures() {

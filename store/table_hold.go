@@ -23,18 +23,18 @@ const (
 	// longestHold keeps a wrong delay from stopping a queue indefinitely.
 	longestHold = int64(time.Hour)
 
-	// longestProbePause is how long a probe may run before another starts.
+	// longestProbePause is the longest time that a probe runs before another starts.
 	longestProbePause = int64(10 * time.Second)
 
-	// A hold is overdue if it is renewed after holdPatience, and would then end more than
-	// holdSlack later than was announced by that time. Announcements count up to
-	// longestAnnouncement, which covers a daily quota.
+	// A hold becomes overdue if it is renewed more than holdPatience after it began, and would then
+	// end more than holdSlack after the latest end that was announced in that initial period. An
+	// announced delay is capped at longestAnnouncement, which covers a daily quota.
 	holdPatience        = int64(10 * time.Minute)
 	holdSlack           = int64(time.Minute)
 	longestAnnouncement = int64(25 * time.Hour)
 
-	// maxHoldsPerRun is how many holds one run may start. Others succeeded between those, so
-	// further refusals probably concern only that run.
+	// maxHoldsPerRun is the number of holds that one run may start. Other runs succeeded between
+	// those holds, so further refusals probably concern only that run.
 	maxHoldsPerRun = 3
 )
 
@@ -81,7 +81,8 @@ func (t *queueTable) followReport(r *Run, rep *Report) holdEffect {
 	return effect
 }
 
-// nextHold returns the state of a hold after r's attempt, which refused says is to start or renew it.
+// nextHold returns the state of hold s after r's attempt. If refused is set, the attempt starts or
+// renews the hold.
 func (t *queueTable) nextHold(s Shut, r *Run, rep *Report, refused bool) Shut {
 	switch {
 	case refused:
@@ -95,9 +96,10 @@ func (t *queueTable) nextHold(s Shut, r *Run, rep *Report, refused bool) Shut {
 	return s
 }
 
-// passedRefusal reports whether r is a workflow that asked for a delay, and has now gone on to
-// wait. Its success may be days away. Another workflow's wait proves nothing, since it may leave
-// the call to a step. Nor does an abandoned replay, which reports a wait for its own run.
+// passedRefusal reports whether r is a workflow that returned RetryAfter earlier, and has now
+// reached a wait. That counts as a successful probe, since the run may not finish for days. Another
+// workflow's wait proves nothing, since it may leave the call to a step. Nor does an abandoned
+// replay, which reports a wait for its own run.
 func passedRefusal(r *Run, rep *Report) bool {
 	return rep.Outcome == OutcomeWaits && r.Asked && r.Attempt > 1 && !slices.Contains(rep.Awaits, rep.Run)
 }
@@ -109,7 +111,7 @@ func (s Shut) isRenewable(now int64) bool {
 	return s.Pause > 0 && (s.Overdue || now <= max(s.Asked, s.Announced)+holdPatience)
 }
 
-// afterRefusal starts or extends a hold. fence is that of the latest lease.
+// afterRefusal starts or extends a hold. fence is the fencing token of the latest lease.
 func (s Shut) afterRefusal(delay, now int64, fence uint64) Shut {
 	if !s.isRenewable(now) {
 		s = Shut{Since: now, Spent: now}
@@ -135,7 +137,7 @@ func (s Shut) afterProbe(r *Run, now int64) Shut {
 	return s.After(now)
 }
 
-// holds returns how many of r's failures were refusals that started a hold.
+// holds returns the number of holds that r has started.
 func (r *Run) holds() uint32 {
 	if r.More == nil {
 		return 0
@@ -143,8 +145,9 @@ func (r *Run) holds() uint32 {
 	return r.More.Holds
 }
 
-// waivesAttempt reports whether a refusal of r leaves its attempts unchanged. It does not if r
-// ends anyway. Nor does it in a workflow's last attempt, whose handler has prepared to fail.
+// waivesAttempt reports whether a refusal of r is exempt from r's attempt limit. That is the case
+// during a hold, except for an at-most-once run, which ends anyway, and for a workflow's last
+// attempt, whose handler has prepared to fail.
 func (e holdEffect) waivesAttempt(r *Run) bool {
 	lastOfWorkflow := r.hasSteps() && r.Failures+1 >= r.Spec.Retry.Attempts
 	return e == duringHold && !r.Spec.AtMostOnce && !lastOfWorkflow

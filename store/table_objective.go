@@ -13,8 +13,8 @@ import (
 // name, and its data is an encoded [objective.Summary].
 const objectiveSpace = "\x01objectives"
 
-// An objectiveTable records how the runs of the tasks with an [Objective] fare. It only collects
-// facts: the leader judges them, so the rule can change without a format level.
+// An objectiveTable records the outcomes of the runs of each task that has an [Objective]. It only
+// collects facts: the leader evaluates them, so the rule can change without a format level.
 type objectiveTable struct {
 	shared  *stateMachineContext
 	byTask  map[string]*objectiveTracker

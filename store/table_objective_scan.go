@@ -5,7 +5,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/threshold"
 )
 
-// objectiveScanStep is how many runs an [objectiveScan] advances by with each log entry.
+// objectiveScanStep is the number of runs that an [objectiveScan] visits with each log entry.
 var objectiveScanStep = threshold.New(8192, 2)
 
 // An objectiveScan counts the unfinished runs for the objectives that are new or need finer

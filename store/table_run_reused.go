@@ -6,9 +6,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/format"
 )
 
-// Nodes store logs by run ID, and remove those of a deleted run only later. A new run with that
-// ID tells its own lines by their fencing tokens; see [RunMore].PriorFence. The state does not
-// list deleted IDs, so it marks every new run whose ID is no newer than all of them.
+// Nodes store logs by run ID, and remove a deleted run's logs only later. If a new run reuses that
+// ID, its lines are distinguished by their fencing tokens; see [RunMore].PriorFence. The state does
+// not list deleted IDs, so it marks every new run whose ID is no newer than the newest deleted one.
 
 // noteFreedIDs records the deletion of runs whose IDs have timestamps up to ms.
 func (s *stateMachineContext) noteFreedIDs(ms int64) {

@@ -11,12 +11,13 @@ import (
 
 // A stoppingTable lists the handlers that count toward limits and overlap policies, or delay a retry,
 // although their leases were revoked; see [runFinalizer.countStopping]. The run may be retried or
-// deleted meanwhile, so each entry is a [Run] of its own, with only these fields:
+// deleted before its handler returns, so each entry is a separate [Run] with only these fields:
 //
 //   - ID, Fence and Session identify the lease, and More.TimedOut why it ended. State is Canceled.
-//   - If Place is PlaceHeld, Spec.Queue, Spec.Tenant, Key and More.Schedule name what it counts toward.
+//   - If Place is PlaceHeld, Spec.Queue, Spec.Tenant, Key and More.Schedule name the limits and
+//     the schedule that it counts toward.
 //   - If Spec.Exclusive is set, it delays a retry. In a step, Step.Parent is the outermost workflow.
-//     More.Revived is that of this workflow, or else of the run.
+//     More.Revived is copied from that workflow, or else from the run.
 //   - Due is the elapsed time at which it stops counting.
 //
 // Entries are stored as records in [format.StoppingHandlerSpace], with the fence as their key.

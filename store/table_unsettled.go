@@ -21,9 +21,9 @@ const (
 	failedCleanupSpace  = "\x01failed-cleanup"
 )
 
-// Once an [unsettledTable] has maxUnsettled runs, it adds only the first run of a
-// group, and those of a task with fewer than reservedUnsettled. One task thus cannot
-// hide the runs of another. All replicas must agree on both numbers.
+// Once an [unsettledTable] has maxUnsettled runs, it adds a run only if it is the first of its
+// group, or if its task has fewer than reservedUnsettled entries. One task thus cannot hide the
+// runs of another. All replicas must agree on both numbers.
 const (
 	maxUnsettled      = 50_000
 	reservedUnsettled = 1000

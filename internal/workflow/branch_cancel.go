@@ -22,8 +22,9 @@ type ownedStep struct {
 	done   <-chan struct{} // of the context with which it was declared
 }
 
-// noteOwnerLocked is called when the ordinary task step id has been declared with ctx. A held
-// step needs an owner in every process, since the edition has had its effect.
+// noteOwnerLocked records the calling branch as the owner of the ordinary task step id, which was
+// declared with ctx. A held step gets an owner even in a process without the edition, because the
+// edition has already affected that step.
 func (t *StepTracker) noteOwnerLocked(ctx context.Context, id store.RunID) {
 	if t.branches.Load() == nil || !t.held.steps[id] && !workerbridge.Follows(t.attempt, edition.BranchCancelsSteps) {
 		return
@@ -51,8 +52,9 @@ func (t *StepTracker) WaitAll(ctx context.Context, ids func() []store.RunID, wai
 	return err
 }
 
-// cancelStepsLocked buffers the cancellation of the steps that b owns, among ids and those of
-// its WaitAll, if b is canceled. It spares the steps for which another branch waits.
+// cancelStepsLocked does nothing unless b is canceled. It then buffers the cancellation of each
+// step that b owns and that is in ids or in b's current WaitAll. It skips the steps for which
+// another branch waits.
 func (s *branchSet) cancelStepsLocked(ctx context.Context, b *branch, ids []store.RunID) error {
 	t := s.tracker
 	if len(s.owned) == 0 || b == s.handler || !b.scope.isCanceled() {

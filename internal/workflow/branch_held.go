@@ -9,14 +9,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// heldSteps are the steps that a manual retry continues after they were canceled with their
-// branch. No record tells whether the retry will cancel that branch again. It will after a
-// timeout, and a step that had started meanwhile would ship an order that was refunded. It will
-// not if a failure that is now repeated had caused the cancellation. So these steps start only
-// once the replay can no longer reach anything that it had done before.
+// heldSteps are the steps that were canceled with their branch, and that a manual retry resumes.
+//
+// The records do not show whether the replay will cancel that branch again. If a timeout canceled
+// it, the replay will, and a step that started too early could ship an order that was already
+// refunded. If a failed step canceled it, and the retry repeats that step, the replay will not. So
+// these steps start only once the replay can no longer return to the path that it took before.
 type heldSteps struct {
 	steps  lazySet[store.RunID]
-	behind lazySet[store.RunID] // those, and the steps that depend on them
+	behind lazySet[store.RunID] // the held steps, and the steps that depend on them
 }
 
 // mayHoldLocked reports whether the caller is a branch that can be canceled.
@@ -82,9 +83,9 @@ func (s *branchSet) releaseIfCaughtUpLocked(ctx context.Context) error {
 	return t.flushLocked(ctx)
 }
 
-// mayRetraceLocked reports whether the branches may yet return to the path that they took before
-// the retry. That takes a recorded turn, or a step that is still unreached and a wait that had
-// ended then.
+// mayRetraceLocked reports whether the branches may still return to the path that they took before
+// the retry. That requires either a recorded turn, or both an unreached step and a wait that
+// completed before the retry.
 func (s *branchSet) mayRetraceLocked(ctx context.Context) (bool, error) {
 	t := s.tracker
 	switch {

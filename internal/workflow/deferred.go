@@ -42,11 +42,12 @@ func (t *StepTracker) dropIfDeferred() error {
 }
 
 // deferredInputs gives the cleanup steps of deferred calls their latest inputs. Other steps keep
-// the first, so that a deploy cannot change the amount of a refund.
+// their first input, so that a deploy cannot change the amount of a refund.
 //
-// A step is deferred if a handler that is unwinding declares it, now or first. After a return,
-// a deferred call looks like any other. It is then recognized by its position: it comes after
-// work that had followed it.
+// A step counts as deferred if the handler was unwinding when it declared the step, either in this
+// attempt or the first time. After a normal return, a deferred call looks like any other call. Its
+// step is then recognized by its position: it is now declared after steps that were recorded after
+// it.
 //
 // An attempt that ends before its replay has caught up has an older input than the stored one.
 type deferredInputs struct {

@@ -13,14 +13,16 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A published value may contain the ID of a signal wait, which a reader can answer at once. Such
-// a wait is stored early, ahead of the other buffered steps, which a failure must still discard.
-// Its deadlines start with the flush that would have stored it; see [store.Waits].Early.
+// A handler may publish a value that contains the ID of a signal wait, and a reader may signal that
+// ID immediately. Such a wait is therefore stored early. The other steps stay buffered, so that a
+// failed attempt can still discard them. The wait's deadlines start only with the flush that would
+// normally have stored it; see [store.Waits].Early.
 
-// treePrefixLength is the length of the text that is common to the IDs of a [SameTree].
+// treePrefixLength is the length of the prefix that IDs in the [SameTree] share in their text form.
 const treePrefixLength = 18
 
-// namedIn returns the current steps of those waits of a run whose IDs are in value.
+// namedIn searches value for the IDs of run's signal waits, and returns the current step of each
+// wait that it finds.
 func (s *signalWaiterSet) namedIn(value []byte, run store.RunID) (named lazySet[store.RunID]) {
 	if s.empty() {
 		return nil
@@ -39,7 +41,8 @@ func (s *signalWaiterSet) namedIn(value []byte, run store.RunID) (named lazySet[
 	}
 }
 
-// storeEarlyLocked stores those of the given waits that are buffered, as far as it can.
+// storeEarlyLocked stores the given waits ahead of the other buffered steps. It skips the waits
+// that are not buffered, or that splitEarlyLocked cannot separate from the rest.
 func (t *StepTracker) storeEarlyLocked(ctx context.Context, waits lazySet[store.RunID]) error {
 	if len(waits) == 0 || t.probe != nil || t.draining {
 		return nil
@@ -80,14 +83,15 @@ func (t *StepTracker) storeEarlyLocked(ctx context.Context, waits lazySet[store.
 
 // splitEarlyLocked divides the buffered steps into those to store for the given waits, and the rest.
 //
-// The markers before a wait go with it. Without its marker, a Version call would take the wait for
-// a sign that older code has passed it. Failures stay buffered, so that a retry repeats their steps.
+// The markers that precede a wait are stored with it. Otherwise a replayed Version call would find
+// the wait but not its own marker, and conclude that older code had already passed that point.
+// Failures stay buffered, so that a retry repeats their steps.
 func (t *StepTracker) splitEarlyLocked(waits lazySet[store.RunID]) (early, rest []store.NewStep) {
 	b, listed := &t.batch, format.EarlyWaits.Open(&t.level)
 	var chosen lazySet[store.RunID]
 	unstored := func(id store.RunID) bool { return !chosen[id] && b.has(id) }
 
-	end := 0 // of the last chosen wait
+	end := 0 // index after the last chosen wait
 	for i := range b.steps {
 		n := &b.steps[i]
 		if isBufferedFailure(n) && !listed { // a retry could leave the wait behind unnoticed
@@ -117,8 +121,8 @@ func (t *StepTracker) splitEarlyLocked(waits lazySet[store.RunID]) (early, rest 
 	return early, append(rest, b.steps[end:]...)
 }
 
-// sendEarlyLocked commits steps without the other buffered changes. It returns the command,
-// unless it has sent none.
+// sendEarlyLocked commits steps without the other buffered changes. It returns the command that it
+// sent last, or nil if it could not build one.
 func (t *StepTracker) sendEarlyLocked(ctx context.Context, part *uncommittedStepBuffer, steps []store.NewStep) (*store.AddSteps, error) {
 	for {
 		add, err := t.buildCommandOfLocked(ctx, part, slices.Clone(steps))
@@ -135,8 +139,9 @@ func (t *StepTracker) sendEarlyLocked(ctx context.Context, part *uncommittedStep
 	}
 }
 
-// withdrawLeftBehindLocked gives up the early waits of previous attempts that the handler, which is
-// about to block, has not declared again. They would take the signals of its other waits.
+// withdrawLeftBehindLocked is called when the handler is about to block. It withdraws the early
+// waits that previous attempts stored and this attempt has not declared again. They would otherwise
+// consume signals that are meant for the handler's other waits.
 func (t *StepTracker) withdrawLeftBehindLocked() {
 	for _, id := range t.run.Waits().Early {
 		if t.declared[id] == "" && t.goroutines.alone() { // another goroutine may still declare it

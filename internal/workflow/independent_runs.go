@@ -8,14 +8,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An independent run has two steps. The first is stored along with the run, and is never
-// repeated. The second, its watch, is what the handler waits for. It is declared even if the
-// handler does not wait yet, because the run may be deleted before it does.
+// An independent run has two steps. The start step is stored together with the run, and is never
+// repeated. The watch step receives the run's outcome, and the handler waits on it. The watch is
+// declared immediately, because the run may be deleted before the handler waits.
 
 // Start enqueues the run that build returns, unless an earlier attempt has done so in the
 // named step, and returns the run's ID. plain is its input before the codec.
 //
-// Errors: those of build and [StepTracker.Flush]; [store.ErrDuplicate]; see also [StepTracker.AbortMismatch].
+// Errors: any error from build or [StepTracker.Flush]; [store.ErrDuplicate]; see also
+// [StepTracker.AbortMismatch].
 func (t *StepTracker) Start(ctx context.Context, name, task string, plain []byte, build func() (*store.Enqueue, error)) (run store.RunID, isNew bool, err error) {
 	n := store.NewStep{Step: store.Step{Name: name, Kind: store.StepValue}}
 	if s := t.callerBranches(); s != nil {
@@ -99,7 +100,7 @@ func (t *StepTracker) enqueue(ctx context.Context, n store.NewStep, task string,
 	return record, err
 }
 
-// watchLocked declares the watch of the run that the step start has started.
+// watchLocked declares the watch step for the run that the given start step enqueued.
 func (t *StepTracker) watchLocked(ctx context.Context, start *store.Run, nested bool) error {
 	// The node may attach the run's result to a watch, and many would not fit in one command.
 	if slices.ContainsFunc(t.batch.steps, func(n store.NewStep) bool { return n.Step.Kind == store.StepWatch }) {
@@ -126,8 +127,8 @@ func (t *StepTracker) watchLocked(ctx context.Context, start *store.Run, nested 
 	return nil
 }
 
-// StepFor returns the step of this attempt that provides the outcome of run id: the run
-// itself, or its watch if the handler has started it. ok is false if there is none.
+// StepFor returns the step of this attempt that provides the outcome of run id: the run itself, or
+// its watch if the handler has started it. ok is false if the attempt has no such step.
 func (t *StepTracker) StepFor(id store.RunID) (step store.RunID, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -138,8 +139,8 @@ func (t *StepTracker) StepFor(id store.RunID) (step store.RunID, ok bool) {
 	return step, ok
 }
 
-// noteWatch notes that the result which a replay may read is not that of the step start, but
-// that of its watch. p and watch may be nil.
+// noteWatch records that a replay may read the result of the watch step, instead of the result of
+// the start step. p and watch may be nil.
 func (p *Probe) noteWatch(start, watch *store.Run) {
 	if p == nil {
 		return

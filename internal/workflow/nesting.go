@@ -6,8 +6,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A replay skips the function of a finished inline step, and an unfinished one has no record.
-// So the steps inside an inline step say nothing about the path of a replay.
+// A replay skips the function of a finished inline step, and an unfinished one has no record. So
+// the steps inside an inline step are no evidence of the path that a replay takes.
 
 const nestingFlags = store.RerunTopLevel | store.RerunNested
 

@@ -132,7 +132,8 @@ func (p *Probe) isLeftBehind(r *store.Run) bool {
 }
 
 // mayHaveReportedErrorLocked reports whether the handler may have declared r only because its
-// attempt was failing. Inline steps have no input that could tell that from a rename.
+// attempt was failing. Inline steps have no input, so for them this case is indistinguishable from
+// a rename.
 func (p *Probe) mayHaveReportedErrorLocked(a *addedStep, r *store.Run) bool {
 	if r != p.latest || !r.State.Final() || p.unreached[r.ID] == nil || !FailedAfterLastStep(p.run) {
 		return false

@@ -8,17 +8,18 @@ import (
 	"github.com/escapement-go/scheduler/internal/breakage"
 )
 
-// A skipSign is evidence that a replay would repeat the work of a step that it skips. Skipping
-// alone is none, since correct code removes, moves and defers steps.
+// A skipSign is evidence that a replay would repeat the work of a recorded step that it skips. A
+// skip alone is not enough, since correct code removes, moves and defers steps.
 type skipSign uint8
 
 const (
-	signSameInput   skipSign = iota + 1 // the new step has its task and input
-	signVersion                         // it is a version above 0
+	signSameInput   skipSign = iota + 1 // the new step has the skipped step's task and input
+	signVersion                         // the skipped step is the marker of a version above 0
 	signInlineError                     // it followed an inline error, which a replay returns as another value
 )
 
-// A stepSkip is a sign that a replay has shown, or zero. Equal replays show equal ones.
+// A stepSkip describes a sign that a replay has shown. The zero value means no sign. Identical
+// replays produce equal values.
 type stepSkip struct {
 	sign            skipSign
 	added, recorded string // step names; added is empty if the handler failed instead
@@ -112,7 +113,8 @@ func (s stepSkip) finding(task string) string {
 	return breakage.NewStep(task, s.added)
 }
 
-// describe returns why a workflow of task waits, and the remedy. It quotes no input or error.
+// describe returns an error that explains why a workflow of task waits, and names the remedy. It
+// quotes no input or error.
 func (s stepSkip) describe(task string) error {
 	var cause, remedy string
 	switch s.sign {

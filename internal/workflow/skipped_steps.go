@@ -12,12 +12,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Steps are found by name, so the ones that a replay has not declared take a listing of the
-// run's steps. A worker keeps the result in the run's [replayComparison].
+// Steps are looked up by name, so finding the ones that a replay has not declared requires listing
+// the run's steps. A worker caches the listing in the run's [replayComparison].
 
-// maxShortHistory is the number of steps up to which a run is listed whenever the last listing
-// lacks a step. A longer one must first grow by 1/relistGrowth, so that all its listings together
-// cost as much as a fixed number of replays. A deploy loses nothing, since its workers have none.
+// maxShortHistory is the number of steps up to which a run is listed again whenever the cached
+// listing lacks a step. A longer run must first grow by 1/relistGrowth, so that all its listings
+// together cost as much as a fixed number of replays. This does not delay the check after a deploy,
+// since new workers have no cached listing.
 var maxShortHistory = threshold.New(256, 32)
 
 const relistGrowth = 16

@@ -13,10 +13,10 @@ import (
 // A workGuard keeps a replay from doing recorded work again under another name, as after a
 // rename or a rollback. It implements edition.RepeatedWorkGuard.
 //
-// An unknown step is one that a replay declares without a record, while there are records
-// that it has not reached. Before such a step starts, the guard looks among those for a
-// [skipSign]. Unchanged code shows the signs too, as when it loops over a map, but not in
-// every replay. So the replay starts over, and the run stops once a [replayComparison] agrees.
+// An unknown step is one that a replay declares without a record, while there are records that it
+// has not reached. Before such a step starts, the guard searches those records for a [skipSign].
+// Unchanged code can show a sign too, as when it loops over a map, but not in every replay. So the
+// guard restarts the replay, and stops the run only once a [replayComparison] confirms the sign.
 //
 // The tracker's lock guards it.
 type workGuard struct {
@@ -25,8 +25,9 @@ type workGuard struct {
 	pending []unknownStep // not judged yet
 	queued  []unknownStep // inline steps of branches, which start only when all of those wait
 
-	// standIns holds the numbers of the steps that were declared ahead of older records. Each
-	// takes the place of one skipped step with its input, which then stops no further step.
+	// standIns holds, by input, the numbers of the steps that were declared ahead of older records.
+	// Each accounts for one skipped step with the same input, which then no longer blocks new
+	// steps.
 	standIns map[workFingerprint][]uint32
 
 	inlineError *store.Step // the latest failed inline step that was replayed, or nil
@@ -47,7 +48,7 @@ type unknownStep struct {
 	inlineError *store.Step // that it directly follows, or nil
 }
 
-// allowedNow stands for the number of a step that this attempt adds.
+// allowedNow is the placeholder in standIns for the number of a step that this attempt adds.
 const allowedNow = math.MaxUint32
 
 // noteStepLocked passes a step that the application declares to the guard or the dry run. plain
