@@ -1,10 +1,9 @@
 // Package alerting decides which findings are alerts, and notifies receivers of them.
 //
-// Findings stay with the data that they are computed from: the nodes report health
-// problems, package failing judges jobs, and the console reads runs, schedules and queues.
-// They are collected in an [Input]. [Evaluate] turns it into the alerts that the console
-// displays. A [Notifier] applies the same rules periodically, and tracks an incident for
-// each alert until it is resolved.
+// Each finding is computed next to its data: the nodes report health problems, package failing
+// detects failing jobs, and the console reads runs, schedules and queues. An [Input] collects the
+// findings, and [Evaluate] turns it into the alerts that the console displays. A [Notifier] applies
+// the same rules periodically, and tracks an incident for each alert until it is resolved.
 package alerting
 
 import (

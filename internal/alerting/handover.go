@@ -10,12 +10,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A new objective has no evidence yet, so it must not resolve the alerts that it replaces. One
-// that was sent earlier stays open while its own finding lasts, until the receiver has been sent
-// the objective's alert, or the task is shown to meet the objective.
+// An objective replaces some of its task's built-in alerts. A new objective has no evidence yet, so
+// adding it must not resolve those alerts. An alert that was already sent stays open until its own
+// condition clears, the objective's alert has been sent to the receiver, or the task is shown to
+// meet the objective.
 
-// judgeReplaced returns, by key, whether each open alert that an objective has replaced stays open.
-// It omits those whose finding is absent and that no objective has settled: the usual rules apply.
+// judgeReplaced decides whether each open alert that an objective has replaced stays open. The
+// result is indexed by alert key. It omits an alert if its condition is absent and the objective
+// has neither taken it over nor refuted it; the usual rules then apply.
 func (e *Evaluator) judgeReplaced(ctx context.Context, in *Input) (staysOpen map[string]bool, _ error) {
 	if len(in.Objectives) == 0 || e.incidents == nil {
 		return nil, nil
@@ -81,8 +83,8 @@ func (e *Evaluator) replacedTask(in *Input, a *Alert) string {
 	return ""
 }
 
-// waitingTask returns the task of the run that a named. If that run is gone, the oldest one in
-// a's queue stands in for it. The result is "" if there is neither.
+// waitingTask returns the task of the run that alert a refers to. If that run is gone, it uses the
+// oldest run in a's queue instead. It returns "" if neither exists.
 func (e *Evaluator) waitingTask(in *Input, a *Alert) string {
 	for _, id := range []store.RunID{store.RunID(a.Values.Run), in.AllBacklog.Queues[a.Values.Queue].First.ID} {
 		if run, err := internals.Node(e.sched).Runs.Find(id); err == nil {
@@ -92,8 +94,9 @@ func (e *Evaluator) waitingTask(in *Input, a *Alert) string {
 	return ""
 }
 
-// isRefutedBy reports whether e shows that what n reported is normal. Runs that wait are
-// expected in a backlog or for an approval. Otherwise they may be the ones that are failing.
+// isRefutedBy reports whether e shows that the condition in n is normal for the task. Alerts about
+// a backlog or an approval need less evidence, because unfinished runs are expected there. For
+// other alerts, the unfinished runs may be the failing ones.
 func (n *Alert) isRefutedBy(e objective.Evidence) bool {
 	if n.Kind == "queue" || n.Kind == "person" {
 		return e >= objective.MetSoFar
@@ -101,8 +104,8 @@ func (n *Alert) isRefutedBy(e objective.Evidence) bool {
 	return e == objective.Met
 }
 
-// guessedKeys returns the keys of the alerts that in would raise without objectives, other than
-// about queues.
+// guessedKeys returns the keys of the alerts that in would raise if no task had an objective. It
+// omits queue alerts.
 func (in *Input) guessedKeys() map[string]bool {
 	guessing := Input{SignalWaits: in.SignalWaits, Unschedulable: in.AllUnschedulable}
 	alerts := slices.Concat(causeAlerts(in), TickAlerts(in), jobAlerts(in), workerAlerts(&guessing), signalAlerts(&guessing))

@@ -26,7 +26,7 @@ type Input struct {
 	Schedules     []Schedule               // those that may need attention
 	Groups        map[string]ScheduleGroup // by task, if Schedules has only a sample
 	Queues        []Queue                  // those with the longest waits, and those with a tripped breaker
-	Backlog       dispatch.Backlog         // like Queues, it omits the runs whose delays an objective judges
+	Backlog       dispatch.Backlog         // like Queues, omits tasks whose objective has a deadline
 	Unschedulable []scheduler.Run          // one run for each task that no worker can run
 	SignalWaits   []scheduler.Run          // steps awaiting a signal, with Task set to their workflow's
 	Proposals     []time.Time              // when each unreviewed proposal of the advisor was created
@@ -36,11 +36,11 @@ type Input struct {
 	AllUnschedulable []scheduler.Run
 
 	StartedQueues   map[string]bool // queues with ready runs, whose oldest started before it was read
-	RemainingAlerts []Alert         // of the queues that Queues lacks; only for notifications
+	RemainingAlerts []Alert         // for queues not in Queues; only for notifications
 
 	Unknown       map[string]storebridge.UnsettledGroup // by task
 	FailedCleanup map[string]storebridge.UnsettledGroup // by task
-	CleanupErrors map[string]string                     // by task, that of its oldest failed cleanup step
+	CleanupErrors map[string]string                     // by task: error of the oldest failed cleanup
 
 	Blockers   map[string]Blocker      // by queue
 	Tripped    map[string][]TrippedKey // by queue
@@ -51,13 +51,13 @@ type Input struct {
 
 	jobs         map[failing.Job]failing.Recent // only for the notifications of "escapement serve"
 	endedOutages []failing.OpenOutage
-	unrecovered  map[string]bool // the tasks whose outage in Health lasts; nil if that is unknown
+	unrecovered  map[string]bool // tasks whose outage in Health is ongoing; nil if unknown
 }
 
 // A Workload reads the findings about runs, schedules and queues outside of a request.
 type Workload interface {
-	// Load adds them to in, whose Now and Health are set. The result is never partial,
-	// which would resolve alerts by mistake.
+	// Load adds the findings to in, whose Now and Health must be set. It never returns a partial
+	// result, which would resolve alerts by mistake.
 	Load(ctx context.Context, in *Input) error
 
 	// Command returns the command of r and its description, if r has one.
@@ -75,7 +75,7 @@ type Cause struct {
 	Lost      bool // the newest run was lost with its worker
 	Recovered bool // see [failing.Outage]
 
-	Unrecovered bool // it is no longer frequent, but its outage lasts; see [Input.LoadOutages]
+	Unrecovered bool // no longer frequent, but the outage is ongoing; see [Input.LoadOutages]
 }
 
 // A Schedule holds the recent ticks of a schedule.

@@ -81,8 +81,8 @@ type alertSource struct {
 
 	identify func(string, *notify.Incident[Alert]) // see [notify.IncidentTracker]; may be nil
 
-	// tenure reports whether this node is responsible now, and whether it has been for
-	// long enough to judge all alerts.
+	// tenure reports whether this node is responsible for sending these alerts, and whether it has
+	// been responsible for long enough to evaluate all of them.
 	tenure func(context.Context) (responsible, settled bool)
 }
 
@@ -198,7 +198,7 @@ func (s *alertSource) checkTenure(ctx context.Context) error {
 	return nil
 }
 
-// pause returns how long a watcher that began at started should sleep.
+// pause returns the time to sleep before the next poll, for a watcher that began at started.
 func (s *alertSource) pause(now, started, nextCheck time.Time) time.Duration {
 	if s.urgent != nil && now.Sub(started) < startupPeriod {
 		return min(nextCheck.Sub(now), startupInterval)
@@ -229,8 +229,9 @@ func (n *Notifier) check(ctx context.Context, source alertSource, tracker *notif
 	return pause, n.evaluator.updateOutages(ctx, in)
 }
 
-// describeFailures reports the latest failed delivery. That raises an alert in turn,
-// whose own failure is ignored, or it would keep itself open.
+// describeFailures returns a health problem for the latest failed delivery. That problem raises an
+// alert of its own. A failure to deliver that alert is ignored, or the alert would keep itself
+// open.
 func (n *Notifier) describeFailures(failures []notify.Failure[Alert]) []health.Problem {
 	for _, f := range failures {
 		if !f.Problem.problem().Is(n.Failing) {

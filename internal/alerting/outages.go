@@ -13,9 +13,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A cause raises an alert while it is frequent, which a long outage ceases to be: traffic
-// falls, or the baseline absorbs it. So a cause that has an incident becomes a
-// [failing.OpenOutage], whose alert lasts until the task recovers.
+// A cause raises an alert while its failures are unusually frequent. In a long outage they stop
+// being so, because traffic falls or the baseline rises. A cause that has an incident is therefore
+// recorded as a [failing.OpenOutage], whose alert lasts until the task recovers.
 
 // CausePeriod is the period whose failures are counted by cause.
 const CausePeriod = 15 * time.Minute
@@ -25,8 +25,8 @@ func (in *Input) isFrequent(c *Cause) bool {
 	return !c.Lost && in.Verdicts.IsFrequent(c.Task, c.Failed, c.Retrying, in.usualCount(c))
 }
 
-// LoadOutages adds the open outages that last to in.Causes. Call it after setting Causes, Baseline
-// and Verdicts. The outages may concern any tenant or queue.
+// LoadOutages adds the ongoing outages to in.Causes. Call it after setting Causes, Baseline and
+// Verdicts. The outages may concern any tenant or queue.
 func (in *Input) LoadOutages(ctx context.Context, s *scheduler.Scheduler, judge *failing.OutageJudge) error {
 	replica, unrecovered := internals.Node(s).Replica, make(map[string]bool)
 	for _, o := range failing.OpenOutages(replica) {
@@ -65,8 +65,8 @@ func newQuietCause(o failing.OpenOutage, last *store.Run) Cause {
 	}
 }
 
-// updateOutages opens an outage for each frequent cause of in that has an incident, and deletes the
-// outages that have ended.
+// updateOutages opens an outage for each frequent cause in in.Causes that has an incident, and
+// deletes the outages that are over.
 func (e *Evaluator) updateOutages(ctx context.Context, in *Input) error {
 	if len(in.Causes)+len(in.endedOutages) == 0 {
 		return nil

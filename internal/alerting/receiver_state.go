@@ -42,10 +42,11 @@ func (n *Notifier) alertID(cluster, key string) string {
 	return fmt.Sprintf("%.12x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", n.Source, cluster, key)))
 }
 
-// withLastingIdentity adapts the source of this node's readiness alert, whose incident is
-// lost at a restart. The receiver would show it forever, so its ID and labels depend only
-// on the node, and each process resolves it once the node is ready. A receiver ignores the
-// resolution of an alert that is not open.
+// withLastingIdentity adapts the source of this node's readiness alert for a receiver that keeps
+// state. The incident is stored only in memory, so after a restart the receiver would show it
+// forever. To prevent that, its ID and labels depend only on the node, and each process sends a
+// resolution once the node is ready. A receiver ignores the resolution of an alert that is not
+// open.
 func (n *Notifier) withLastingIdentity(source alertSource, store notify.MemoryStore[Alert]) alertSource {
 	replica := internals.Node(n.Scheduler).Replica
 	identify := func(incident *notify.Incident[Alert], cluster string) {
@@ -66,8 +67,8 @@ func (n *Notifier) withLastingIdentity(source alertSource, store notify.MemorySt
 		}
 		resolved = true
 
-		// Under readinessKey, the resolution precedes any new alert with its ID. The other
-		// covers an alert from before the node had a cluster ID.
+		// Storing the resolution under readinessKey sends it before any new alert with the same ID.
+		// The second key resolves an alert that was sent before the node had a cluster ID.
 		now := n.testClock.Now().UTC()
 		for key, cluster := range map[string]string{readinessKey: replica.Meta().Cluster, readinessKey + ".unjoined": ""} {
 			alert := Alert{Kind: "health", Level: "failed", Title: "Node " + replica.ID() + " is ready"}

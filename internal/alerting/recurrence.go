@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// An alert keeps returning if it has resolved manyReturns times within returnPeriod.
+	// An alert counts as recurring if it has resolved manyReturns times within returnPeriod.
 	manyReturns  = 2
 	returnPeriod = 7 * 24 * time.Hour
 
@@ -26,8 +26,9 @@ const (
 	objectiveAdvice = "This alert keeps returning. If that is normal, use Expect to give the task an objective, which replaces it."
 )
 
-// A recurrenceLog records when the guessed alerts of one receiver resolved, in a replicated
-// record, since a daily deploy must not hide a nightly alert. It is safe for concurrent use.
+// A recurrenceLog records when the heuristic alerts of one receiver were resolved; see
+// [Alert.isGuess]. It uses a replicated record, so that a daily deploy does not erase the history
+// of a nightly alert. It is safe for concurrent use.
 type recurrenceLog struct {
 	replica  *replica.Replica
 	receiver string
@@ -73,7 +74,7 @@ func decodeResolutions(data []byte, now time.Time) resolutions {
 	return stored
 }
 
-// advise suggests an objective in the text of a, if a is a guess that keeps returning.
+// advise appends the suggestion of an objective to a's text, if a is a recurring heuristic alert.
 func (r resolutions) advise(a *Alert) {
 	if len(r) > 0 && a.isGuess() && len(r[a.recurrenceKey()]) >= manyReturns {
 		a.Text = strings.TrimLeft(a.Text+"\n"+objectiveAdvice, "\n")

@@ -45,15 +45,15 @@ func withoutRedundant(alerts []Alert) []Alert {
 	return slices.DeleteFunc(slices.Clone(alerts), func(n Alert) bool { return n.CoveredBy(alerts) != nil })
 }
 
-// covers reports whether alert n makes another redundant. Of the alerts about one failure,
-// the most detailed remains: job, then cause, then ticks, then health. A health warning
-// that blames no job also yields to an alert of the overview about its task or schedule.
-// A backlog yields to the lack of a worker, or the hold after a crash, that causes it.
+// covers reports whether alert n makes other redundant. Among the alerts about one failure, the
+// most detailed wins: job, then cause, then ticks, then health. A health warning that blames no job
+// is also covered by an overview alert about its task or schedule. A backlog alert is covered by
+// the alert about its cause: a missing worker, or a hold after a crash.
 func (n *Alert) covers(other *Alert) bool {
 	sameTask := n.Values.Task != "" && n.Values.Task == other.Values.Task
 	sameSchedule := n.Values.Schedule != "" && n.Values.Schedule == other.Values.Schedule
 	byJob, byCause := n.Kind == "job", n.Kind == "cause"
-	atSite := n.Values.Site != "" || other.Values.Site != "" // its names are not the hub's
+	atSite := n.Values.Site != "" || other.Values.Site != "" // sites have their own names
 	if atSite || n.reportsUnsettled() || n.Kind == "queue" || !sameTask && !sameSchedule {
 		return false
 	}
@@ -78,7 +78,7 @@ func (n *Alert) covers(other *Alert) bool {
 	return !byJob && n.Kind != "health" && other.Level == "warn"
 }
 
-// usualCount returns how many runs normally fail with c in 15 minutes.
+// usualCount returns the number of runs that normally fail with c in 15 minutes.
 func (in *Input) usualCount(c *Cause) float64 {
 	return float64(in.Baseline[c.Cause]) / (24 * 4)
 }
@@ -110,8 +110,8 @@ func causeAlerts(in *Input) (alerts []Alert) {
 	return alerts
 }
 
-// lostRunAlerts raises one alert for the runs that failed because they were lost with
-// their process. It names no task, since any of that process may have been the cause.
+// lostRunAlerts raises one alert for the runs that failed because they were lost with their
+// process. It names no task, since any task in that process may have caused the crash.
 func lostRunAlerts(in *Input) []Alert {
 	n := Alert{Kind: "cause", Level: "failed", Title: "Runs were lost with their worker", Values: About{Outcome: "crashed"}}
 	for _, c := range in.Causes {

@@ -64,8 +64,8 @@ func (in *Input) markSymptoms(alerts []Alert) []Alert {
 	return alerts
 }
 
-// canInclude reports whether n is a symptom of breaker. That has room for one error, so any
-// other keeps its own alert.
+// canInclude reports whether n is a symptom that the breaker's alert can include. That alert holds
+// at most one error, so any further error keeps its own alert.
 func (in *Input) canInclude(breaker, n *Alert) bool {
 	gate := cmp.Or(n.Values.Gate, in.CauseGates[n.Values.Cause])
 	hasRoom := n.Kind == "queue" || n.Kind == "cause" && breaker.Values.Cause == ""

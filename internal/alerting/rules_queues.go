@@ -57,7 +57,7 @@ func queueAlerts(in *Input) (alerts []Alert) {
 }
 
 // RaisesQueueAlert reports whether q has a backlog. Runs that are held after a crash count only
-// while Health reports that hold, since the pauses between their attempts are no overload.
+// while Health reports that hold, since the pauses between their attempts do not indicate overload.
 func (in *Input) RaisesQueueAlert(q *Queue) bool {
 	return in.IsBacklogged(q) && (!q.isHeldAfterCrash() || in.reportsCrashHold(q.Oldest.Task))
 }
@@ -113,8 +113,9 @@ func omittedQueueAlerts(in *Input) []Alert {
 	}}
 }
 
-// MayOmitBacklog reports whether a queue could lack its alert only because others have waited
-// longer, or because its oldest run started before it could be read.
+// MayOmitBacklog reports whether a queue may have a backlog although in has no alert for it. That
+// happens if queues with longer waits displaced it, or if its oldest run started before it was
+// read.
 func (in *Input) MayOmitBacklog(sched *scheduler.Scheduler, queue string) bool {
 	if backlog, listed := in.Backlog.Queues[queue]; listed {
 		return backlog.First.Wait >= BacklogAge && in.StartedQueues[queue]

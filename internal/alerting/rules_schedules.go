@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// A ScheduleGroup stands for the schedules of a task, if too many need attention.
+// A ScheduleGroup summarizes the schedules of a task when too many of them need attention to be
+// reported individually.
 type ScheduleGroup struct {
 	Count int
 

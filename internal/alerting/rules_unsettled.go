@@ -61,9 +61,9 @@ func newUnsettledAlert(kind, task string, g storebridge.UnsettledGroup, advice s
 	}
 }
 
-// repeatsUnsettled is like [repeatsJobAlert] for an alert about unsettled runs. It may stay
-// open for days, so further runs must be announced. A broken cleanup step fails in
-// every workflow that needs it, which is no news, so its repeats are a day apart.
+// repeatsUnsettled is like [repeatsJobAlert] for an alert about unsettled runs. Such an alert may
+// stay open for days, so it is sent again when more runs are affected. A broken cleanup step
+// predictably fails in every workflow that needs it, so that alert repeats at most once a day.
 func (in *Input) repeatsUnsettled(sent, current Alert, ago time.Duration) bool {
 	groups, quietPeriod := in.Unknown, jobQuietPeriod
 	if current.Kind == failedCleanupKind {

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// selectAlerts returns the alerts that e's receiver gets, by key and in the form in which they are
-// sent. It filters them first, so an alert that the receiver does not get covers no other.
+// selectAlerts returns the alerts for e's receiver, by key and in the form in which they are sent.
+// It filters before it removes redundant alerts, so a filtered alert does not suppress another.
 func (e *Evaluator) selectAlerts(ctx context.Context, in *Input, alerts []Alert) map[string]Alert {
 	if e.filter == nil {
 		alerts = withoutRedundant(alerts)
@@ -40,8 +40,8 @@ func (e *Evaluator) selectAlerts(ctx context.Context, in *Input, alerts []Alert)
 	return selected
 }
 
-// sentForm returns a as it is sent. If one of all covers it, it takes that alert's task and queue
-// where it has none. A filter that mutes a task or a queue thus mutes both.
+// sentForm returns a in the form in which it is sent. If an alert in all covers a, that alert
+// supplies a's missing task and queue, so a filter that mutes a task or a queue mutes both alerts.
 func sentForm(a *Alert, all []Alert) Alert {
 	form := a.forWebhook()
 	if cover := a.CoveredBy(all); cover != nil {

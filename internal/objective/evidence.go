@@ -1,14 +1,14 @@
 package objective
 
-// Evidence is how well a task's runs show that it meets its objective. The absence of a problem
-// shows nothing while the objective is new.
+// Evidence grades the proof that a task meets its objective. A new objective has seen few runs, so
+// the absence of a problem is not enough.
 type Evidence int
 
 // The degrees of [Evidence], weakest first.
 const (
 	Unproven Evidence = iota
 	MetSoFar          // a run has succeeded in time, and the decided runs are within the tolerance
-	Met               // minProof have, and the tolerance holds even if all undecided runs miss
+	Met               // minProof runs have, and the tolerance holds even if all undecided runs miss
 )
 
 // minProof successes are unlikely to be a lucky streak in a partial outage.

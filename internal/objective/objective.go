@@ -76,7 +76,7 @@ func (t Targets) WithDeadline() (tasks []string) {
 	return tasks
 }
 
-// A RunID identifies a run. The zero value is none.
+// A RunID identifies a run. The zero value means no run.
 type RunID = [16]byte
 
 // A TenantID is the hash of a tenant's name, so that a summary keeps no names of erased tenants.
@@ -91,7 +91,7 @@ func TenantOf(name string) TenantID {
 	return TenantID(max(xxhash.Sum64String(name), 1))
 }
 
-// A Run holds what an objective needs of a run.
+// A Run holds the fields of a run that objectives use.
 type Run struct {
 	ID     RunID
 	Tenant TenantID

@@ -7,20 +7,20 @@ import (
 )
 
 const (
-	// Successes end an incident no sooner than minQuiet after its last miss. Its alert is then
-	// sent even if the next run succeeds.
+	// Successes end an incident no sooner than minQuiet after its last miss. This leaves time to
+	// send its alert even if the very next run succeeds.
 	minQuiet = int64(5 * time.Minute)
 
 	// recovered is the threshold of [logRatio] for the end of an incident with one miss.
 	recovered = 5
 
-	// Without a tolerance, misses within intermittentSpan of each other need gapsToRecover times
-	// as many successes as they had between them.
+	// With a tolerance of zero, misses within intermittentSpan of each other are one intermittent
+	// fault. It ends after gapsToRecover times the average number of successes between two misses.
 	intermittentSpan = int64(6 * time.Hour)
 	gapsToRecover    = 7
 
-	// lateEndInterval limits how often late successes end an incident. A task that is always
-	// late would otherwise have one per run.
+	// lateEndInterval limits how often late successes end an incident. A task that is always late
+	// would otherwise open a new incident for each run.
 	lateEndInterval = int64(24 * time.Hour)
 )
 
@@ -72,8 +72,9 @@ func (j *judge) isQuiet(in *Incident) bool {
 	return j.Now-max(in.Opened, j.Summary.lastMissAt) >= minQuiet
 }
 
-// hasCaughtUp reports whether all runs that missed have succeeded, some of them late. A rare
-// task has no other evidence until its next run. With a tolerance, it needs one run in time too.
+// hasCaughtUp reports whether all runs that missed have since succeeded, some of them late. A task
+// that runs rarely has no other evidence of recovery until its next run. With a nonzero tolerance,
+// a later run must also have succeeded in time.
 func (j *judge) hasCaughtUp(in *Incident, line timeline) bool {
 	total := line.sum()
 	repeated := j.EndedLate != 0 && j.EndedLate < j.Now && in.Opened > j.EndedLate && in.Opened-j.EndedLate < lateEndInterval

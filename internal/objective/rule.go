@@ -27,8 +27,9 @@ type Facts struct {
 	Now        int64
 }
 
-// A Verdict is what one call of [Judge] passes to the next. It changes only when an incident
-// begins or ends, or the objective changes. It is stored as JSON, and its zero value is initial.
+// A Verdict is the state that one call of [Judge] passes to the next. It changes only when an
+// incident begins or ends, or the objective changes. It is stored as JSON, and its zero value is
+// the initial state.
 type Verdict struct {
 	Declared  uint64     `json:"declared"` // see [Summary]
 	Target    Target     `json:"target"`
@@ -51,7 +52,7 @@ type Incident struct {
 	From   int64    `json:"from"` // when its first run was due
 	Opened int64    `json:"opened"`
 
-	// The runs on which it was opened.
+	// The counts of the window that opened the incident.
 	Missed int64 `json:"missed"`
 	Runs   int64 `json:"runs"`
 }
@@ -164,7 +165,7 @@ func (j *judge) openOnExcess() {
 	}
 
 	needed := float64(significantForTenant)
-	if j.isOpen(0) { // the question is only whom to name
+	if j.isOpen(0) { // the task already has an incident, so this only attributes it
 		needed = significant
 	}
 	for _, tenant := range j.suspects(needed) {
@@ -221,8 +222,8 @@ func (j *judge) suspects(needed float64) []TenantID {
 	return all[:min(len(all), maxSuspects)]
 }
 
-// standsOut reports whether a tenant's window is much worse than the other runs of its time.
-// No tenant is at fault in a general outage.
+// standsOut reports whether a tenant's window is much worse than the other runs in the same period.
+// This avoids blaming a tenant for a general outage.
 func (j *judge) standsOut(window *period, needed float64) bool {
 	all := j.all.since(window.from).through(window.to).sum()
 	others := float64(max(all.missed()-window.missed(), 0)) / float64(max(all.runs()-window.runs(), 1))

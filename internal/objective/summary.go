@@ -36,7 +36,7 @@ type Summary struct {
 	tenants []tenantSummary
 }
 
-// A tenantSummary has the runs of one of the tenants with the most runs or misses.
+// A tenantSummary counts one tenant's runs. Only the tenants with the most runs or misses have one.
 type tenantSummary struct {
 	id       TenantID
 	weight   int64
@@ -167,8 +167,8 @@ func (l *Summary) tenant(id TenantID) *tenantSummary {
 	return nil
 }
 
-// admit adds a tenant, in place of the lightest one if the summary is full. Of equally light
-// ones, that is the oldest.
+// admit adds a tenant. If the summary is full, it evicts the tenant with the lowest weight, and the
+// oldest one in a tie.
 func (l *Summary) admit(id TenantID, now int64) *tenantSummary {
 	if len(l.tenants) < maxTenants {
 		l.tenants = append(l.tenants, tenantSummary{id: id, weighed: now})

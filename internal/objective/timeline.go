@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// A window spans at least minWindow, so that a busy task's bad second is compared with its minutes.
+	// A window spans at least minWindow, so that one bad second of a busy task is averaged over
+	// minutes.
 	minWindow = int64(2 * time.Minute)
 
 	// A window ends once it has minRecentRuns decided runs, and enough to expect expectedMisses.
@@ -77,7 +78,8 @@ func (f *Facts) timeline(tenant TenantID) timeline {
 	return line
 }
 
-// countUnfinished counts a tenant's runs in b. Those of an unknown tenant never count against it.
+// countUnfinished counts a tenant's runs in b, or all runs if tenant is zero. Runs whose tenant is
+// unknown may count as waiting for that tenant, but never as overdue.
 func (f *Facts) countUnfinished(b *Bucket, tenant TenantID) (overdue, waiting int64) {
 	isOverdue := f.Summary.Target.isLate(b.to, f.Now)
 	switch {
@@ -118,8 +120,9 @@ func (line timeline) lastMiss() int {
 	return -1
 }
 
-// ends returns the indexes of the periods at which a window of recent runs may end. The newest
-// runs show failures at once, but only older ones can be decided or late.
+// ends returns the indexes of the periods at which a window of recent runs may end: the newest, the
+// newest without undecided runs, and the newest that is past the deadline. The first shows failures
+// soonest, but only older periods can be complete or have late runs.
 func (line timeline) ends(t Target, now int64) (ends []int) {
 	newest := func(matches func(*period) bool) {
 		for i := range slices.Backward(line) {

@@ -14,7 +14,7 @@ var maxBuckets = threshold.New(8192, 256)
 
 const (
 	maxShares        = 32 // tenants per bucket
-	bucketsPerWithin = 32 // at least, so a busy task's overdue run is noticed at most this fraction late
+	bucketsPerWithin = 32 // an overdue run is noticed at most Within/32 late, or a second if that is more
 )
 
 // An Unfinished counts a task's unfinished runs by when they are first due. It is derived from
@@ -47,7 +47,7 @@ type Bucket struct {
 type share struct {
 	tenant  TenantID
 	runs    int64
-	example RunID // zero if that run has left
+	example RunID // zero once that run has been removed
 }
 
 // Add counts r. within is the task's deadline, and now is on the same clock as r.Due.
@@ -113,8 +113,8 @@ func (u *Unfinished) AppendDue(due []Bucket, now, shift int64) []Bucket {
 // Len returns the number of buckets.
 func (u *Unfinished) Len() int { return len(u.buckets) }
 
-// NeedsFinerBuckets reports whether an [Unfinished] that was filled under old must be built anew.
-// Its buckets would otherwise hide runs that are overdue under t behind newer ones.
+// NeedsFinerBuckets reports whether an [Unfinished] that was filled under old must be rebuilt for
+// t. Its buckets would otherwise be so wide that newer runs hide the ones that are overdue under t.
 func (t Target) NeedsFinerBuckets(old Target) bool {
 	return t.Within > 0 && baseLevel(t.Within) < baseLevel(old.Within)
 }
@@ -124,8 +124,8 @@ func baseLevel(within int64) int {
 	return bits.Len64(uint64(width)) - 1
 }
 
-// compact halves the number of buckets. It spares those within the deadline of now, of which
-// there are few unless the deadline has changed.
+// compact halves the number of buckets by merging them. It skips the buckets that are due but not
+// yet overdue, of which there are few unless the deadline has changed.
 func (u *Unfinished) compact(within, now int64) {
 	base := baseLevel(within)
 	for level := base; len(u.buckets) > maxBuckets.Get()/2 && level < 63; level++ {

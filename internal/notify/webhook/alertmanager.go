@@ -12,8 +12,8 @@ import (
 const (
 	alertmanagerPath = "/api/v2/alerts"
 
-	// alertLifetime is how long Alertmanager keeps an alert that is not sent again. It then
-	// reports the alert as resolved, so this must outlast any outage of the scheduler.
+	// alertLifetime is the time for which Alertmanager keeps an alert that is not sent again. It
+	// then reports the alert as resolved, so this must outlast any outage of the scheduler.
 	alertLifetime = 30 * 24 * time.Hour
 
 	// refreshBatch keeps a request below the 1 MiB that proxies commonly accept.

@@ -37,7 +37,7 @@ type Traits struct {
 type format struct {
 	Traits
 
-	// encode returns the body of m. The time is that of the request.
+	// encode returns the request body for m. now is the time of the request.
 	encode func(e *Endpoint, m *Message, now time.Time) any
 
 	bot     *chatBot      // set if the receiver has its own signatures and result codes

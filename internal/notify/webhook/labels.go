@@ -25,9 +25,9 @@ const maxLabelValue = 256 // bytes
 // AddLabels returns the label sets of an incident that was sent with the given ones, and
 // is now described by current.
 //
-// A set identifies an alert in Alertmanager, so it never changes, and lasts as long as the
-// incident. Another one is added only if the old ones would misroute the incident: for a
-// new severity, and once without a site when it spreads beyond the first.
+// A label set identifies an alert in Alertmanager, so it never changes, and lasts as long as the
+// incident. A set is added only if the existing ones would misroute the incident: when the severity
+// is new, or, without a site label, when the incident spreads beyond its first site.
 func AddLabels(sent []notify.Labels, current notify.Labels) []notify.Labels {
 	added := make(notify.Labels)
 	for name, value := range current {

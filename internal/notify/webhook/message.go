@@ -31,8 +31,8 @@ type Message struct {
 	JSON any // the body in the format of that name
 }
 
-// These limits are in bytes. JSON at most doubles a text, so a whole message stays within
-// the 20,000 bytes of Feishu and DingTalk.
+// These limits are in bytes. JSON escaping at most doubles the size of text, so a whole message
+// stays within the 20,000 bytes that Feishu and DingTalk accept.
 const (
 	maxTitle   = 500
 	maxDetails = 3500
@@ -87,7 +87,7 @@ func neutralize(text string) string {
 	return markupStart.ReplaceAllStringFunc(text, markupBreaker.Replace)
 }
 
-// shorten removes the middle of a text that exceeds limit bytes.
+// shorten removes the middle of text if it exceeds limit bytes.
 func shorten(text string, limit int) string {
 	const gap = " … "
 	if len(text) <= limit {

@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/notify"
 )
 
-// A chatBot describes a service that refuses a message with status 200 and a nonzero
-// code in the body.
+// A chatBot describes a service that rejects a message with status 200 and a nonzero code in the
+// body.
 type chatBot struct {
 	hosts       []string
 	codeField   string
@@ -46,14 +46,14 @@ var (
 	}
 )
 
-// errBotRateLimit is a refusal that is equivalent to status 429.
+// errBotRateLimit is a chat bot's equivalent of status 429.
 var errBotRateLimit = fmt.Errorf("webhook is over its rate limit, so %w", notify.ErrPaused)
 
 // refusal returns an error if the body of a 2xx response does not confirm a delivery.
 // readErr is the error that ended the body early, if any.
 //
-// An application's own receiver may respond with anything, so its body counts only if it
-// has both the form and a code of a chat bot's refusal.
+// An application's own receiver may respond with anything, so its body counts as an error only if
+// it has both the fields and one of the error codes of a chat bot.
 func (e *Endpoint) refusal(body []byte, readErr error) error {
 	var fields map[string]json.RawMessage
 	_ = json.Unmarshal(body, &fields) // any other body has no fields

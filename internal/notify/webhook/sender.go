@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	defaultSpacing = time.Second // Slack's rate limit, and within those of Feishu and PagerDuty
+	defaultSpacing = time.Second // Slack's rate limit; Feishu and PagerDuty allow at least as much
 	botLimitPause  = time.Minute // after a chat bot has reported its rate limit
 	maxRetryAfter  = time.Hour
 
@@ -38,7 +38,7 @@ type Sender struct {
 	notBefore time.Time
 }
 
-// Send posts m once. It fails immediately while the receiver has asked for a pause. Errors
+// Send posts m once. It fails immediately during a pause that the receiver has requested. Errors
 // may wrap [notify.ErrRejected] or [notify.ErrPaused]. They omit the URL and the text of the
 // response, which may contain secrets.
 func (s *Sender) Send(ctx context.Context, m *Message) error {
@@ -87,7 +87,7 @@ func (e *Endpoint) newRequest(ctx context.Context, key string, body any, now tim
 	return req, nil
 }
 
-// roundTrip sends req. It returns the pause that the receiver asks for, if any.
+// roundTrip sends req. It returns the pause that the receiver requests, if any.
 func (s *Sender) roundTrip(req *http.Request) (pause time.Duration, _ error) {
 	client := http.Client{
 		Transport: s.Transport, Timeout: notify.RequestTimeout,
