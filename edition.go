@@ -56,7 +56,8 @@ func clientEdition(c Client) edition.Edition {
 	return edition.None
 }
 
-// checkStorage refuses a node that would lose its state without having asked for that.
+// checkStorage returns an error if the edition requires an explicit choice of storage, and the
+// options make none.
 func (c *schedulerConfig) checkStorage() error {
 	chosen := c.Dir != "" || c.Storage != nil || c.inMemory || c.sandbox != nil
 	if chosen || !c.Edition.Has(edition.ExplicitStorage) {
@@ -65,8 +66,8 @@ func (c *schedulerConfig) checkStorage() error {
 	return fmt.Errorf("scheduler: edition %v requires a data directory: pass WithDataDir(dir), or WithoutDataDir() to lose all runs when the process exits: %w", c.Edition, ErrInvalid)
 }
 
-// checkTimeouts refuses the handlers that could hold a slot forever. A schedule's timeout does
-// not count, since the task can also be enqueued.
+// checkTimeouts returns an error for each handler without a timeout, if the edition requires one. A
+// schedule's timeout does not count, since the task can also be enqueued directly.
 func (c *schedulerConfig) checkTimeouts() (errs []error) {
 	if !c.Edition.Has(edition.RequiredTimeouts) {
 		return nil

@@ -6,10 +6,10 @@ import (
 	"github.com/escapement-go/scheduler/internal/edition"
 )
 
-// This file defines what a bulk retry selects if its filter names no state. That always holds
-// over HTTP, and in Go with [edition.DefaultRetryStates].
+// This file defines which runs a bulk retry selects if its filter names no state. These defaults
+// always apply over HTTP, and apply in Go with [edition.DefaultRetryStates].
 
-// finishedRetryStates are the states of the finished runs that it selects.
+// finishedRetryStates are the final states that a bulk retry selects by default.
 var finishedRetryStates = []RunState{Failed, Expired}
 
 // isRetriedByDefault reports whether r has failed or expired, waits for a retry after a

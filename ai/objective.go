@@ -27,10 +27,11 @@ const (
 	minObjectiveRuns = 5
 	minObjectiveSpan = 24 * time.Hour
 
-	// minEverySpan covers each weekday. It is what the default retention keeps of a daily job.
+	// minEverySpan is the shortest history from which Every is suggested. It covers each day of the
+	// week, and the default retention keeps this much history of a daily job.
 	minEverySpan = 6*24*time.Hour - time.Hour
 
-	// Fewer misses than this are incidents, and no estimate of a normal share.
+	// Fewer misses than this are treated as isolated incidents, not as a normal miss rate.
 	minToleratedMisses = 5
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// This file removes what a tool result can spare, without hiding a failure.
+// This file shortens tool results without hiding failures.
 
 const maxNestedItems = 30
 

@@ -52,7 +52,8 @@ func (w *workloadReader) Load(ctx context.Context, out *alerting.Input) error {
 	defer end()
 	q.http = r // loading a large history may exceed the request timeout
 
-	// Nobody could be given an error instead, and the alert more_queues states what is omitted.
+	// There is no client to return an error to, so load a brief input if the full one does not fit.
+	// The more_queues alert reports the omitted queues.
 	fit, err := w.overview.notificationsFit(q)
 	if err != nil {
 		return err

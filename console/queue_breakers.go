@@ -30,8 +30,9 @@ func (p *breakerPatch) UnmarshalJSON(data []byte) error {
 	return err
 }
 
-// checkKeepsNewFields refuses what a client sends that has read current, dropped the fields that
-// it does not know, and written the rest back. p may be nil.
+// checkKeepsNewFields rejects a patch that would clear max_pause or on_retry_after by accident. An
+// older client sends such a patch when it reads current, drops the fields that it does not
+// recognize, and writes the rest back. p may be nil.
 func (p *breakerPatch) checkKeepsNewFields(name string, current scheduler.Breaker) error {
 	known := scheduler.Breaker{Share: current.Share, Min: current.Min, Within: current.Within}
 	switch {

@@ -15,17 +15,20 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A standby's declarations apply at its takeover, and may overwrite what the owner has stored. A
-// request whose edit they would undo is therefore held until they have applied. All others,
-// including those with an invalid body, are relayed at once.
+// A standby applies its declarations when it takes over, which may overwrite edits that the current
+// owner has stored. If the takeover would undo a request's edit, the standby holds the request
+// until its declarations have been applied. It relays all other requests at once, including those
+// with an invalid body.
 
-// A takeoverForecast is the part of a standby's link that predicts its takeover.
+// A takeoverForecast predicts which edits the takeover would undo. The standby's link to the owner
+// implements it.
 type takeoverForecast interface {
 	RevertsSchedules(context.Context, ...reconcile.PlannedEdit) (bool, error)
 	RevertsQueue(ctx context.Context, name string, changes func(store.Queue) bool) (bool, error)
 }
 
-// heldEditInterval is how often a held edit is judged again, since any standby may take over.
+// heldEditInterval is the time between checks of a held edit. The prediction can change, because
+// another standby may take over.
 const heldEditInterval = 100 * time.Millisecond
 
 var scheduleEditKinds = map[string]reconcile.EditKind{
@@ -37,8 +40,8 @@ var scheduleEditKinds = map[string]reconcile.EditKind{
 	"POST schedules/{id}/revert":  reconcile.EditDiscardCanary,
 }
 
-// holdWhile waits while this process is a standby and reverts is true. It reports false if ctx ends
-// first, or if there is no answer.
+// holdWhile blocks while this process is a standby and reverts returns true. held reports whether
+// it had to wait. ok is false if ctx is done first, or if reverts returns an error.
 func (r *relayedRequest) holdWhile(ctx context.Context, reverts func(context.Context) (bool, error)) (held, ok bool) {
 	for ; internals.Node(r.rt.live.sched).StandingBy(); held = true {
 		reverted, err := reverts(ctx)
@@ -112,7 +115,8 @@ func (r *relayedRequest) scheduleEdits() (edits []reconcile.PlannedEdit) {
 	return edits
 }
 
-// preserve keeps the takeover from undoing the edits that are judged only once they have succeeded.
+// preserve keeps the takeover from undoing an edit that the owner has just applied. It handles the
+// routes whose effect cannot be checked before the request is relayed.
 func (r *relayedRequest) preserve(ctx context.Context) error {
 	if r.response.head.Status >= http.StatusBadRequest {
 		return nil
@@ -126,7 +130,9 @@ func (r *relayedRequest) preserve(ctx context.Context) error {
 	return nil
 }
 
-// repeatIfReverted is for a request that restores a definition, which only the owner can read.
+// repeatIfReverted handles a request that restored an earlier definition of a schedule. Only the
+// owner can read that definition, so the check follows the request. If the takeover would undo the
+// result, repeatIfReverted waits for the takeover and sends the request again.
 func (r *relayedRequest) repeatIfReverted(ctx context.Context) error {
 	applied := reconcile.PlannedEdit{Kind: reconcile.EditApplied, ID: r.q.http.PathValue("id")}
 	held, ok := r.holdWhile(ctx, func(ctx context.Context) (bool, error) {
@@ -138,6 +144,6 @@ func (r *relayedRequest) repeatIfReverted(ctx context.Context) error {
 	if tookOver := !internals.Node(r.rt.live.sched).StandingBy(); !held && !tookOver {
 		return nil
 	}
-	r.q.http.Header.Del("If-Match") // it has matched
+	r.q.http.Header.Del("If-Match") // the first request has already passed this check
 	return r.send(ctx)
 }

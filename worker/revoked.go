@@ -29,8 +29,9 @@ func stoppedReport(run store.RunID, fence uint64, now clockReading) store.Report
 	return store.Report{Run: run, Fence: fence, Outcome: store.OutcomeCanceled, Finished: now.wall}
 }
 
-// canceledWait is how long a canceled handler must wait for another run before it releases its
-// permit. It cannot get the permit back, and most such waits end at once, with their context.
+// canceledWait is the time for which a canceled handler must wait for another run before it
+// releases its permit. The release is delayed because it is irreversible, and most such waits
+// return immediately when their context is canceled.
 const canceledWait = time.Second
 
 // yieldCanceled releases the permit of x if its run was canceled and its wait continues, since
@@ -52,6 +53,6 @@ func (p *Pool) yieldCanceled(x *Execution, back <-chan struct{}) {
 	if counted {
 		ctx, cancel := context.WithTimeout(p.writes, store.StopTimeout)
 		defer cancel()
-		_ = p.cfg.Yield(ctx, x.run, back) // it fails, because the lease has ended
+		_ = p.cfg.Yield(ctx, x.run, back) // always fails, because the lease was revoked
 	}
 }

@@ -24,8 +24,8 @@ func (e *Edition) UnmarshalYAML(n *yaml.Node) error {
 	return nil
 }
 
-// CheckEdition returns an error for each command that the edition of f, or that of the
-// process, refuses.
+// CheckEdition returns an error for each command that is invalid under the file's edition or the
+// process's edition.
 func (f *File) CheckEdition(process edition.Edition) error {
 	if !process.Has(edition.RequiredTimeouts) && !edition.Edition(f.Edition).Has(edition.RequiredTimeouts) {
 		return nil

@@ -20,7 +20,7 @@ func (d *Dispatcher) auditStalls(st *store.State, now clockReading) error {
 	return nil
 }
 
-// confirmedPermits counts the permits in use, without those of the leases that st lacks.
+// confirmedPermits counts the permits in use. It ignores the leases that st does not confirm.
 func (r *leaseTracker) confirmedPermits(st *store.State) permitCounts {
 	counts := make(permitCounts)
 	for id, l := range r.leases {

@@ -7,12 +7,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// State.Apply decides the holds of a breaker with OnRetryAfter; see store/table_hold.go. The
-// dispatcher copies them after each attempt. It only anticipates a refusal, because the entry
-// that reports one would otherwise be full of leases that State.Apply rejects.
+// State.Apply decides the holds of a breaker with OnRetryAfter; see store/table_hold.go, which also
+// defines a refusal. The dispatcher copies the holds after each attempt. The only change that it
+// makes in advance is to close the gate when an attempt reports RetryAfter. Otherwise the log entry
+// with that report would be full of leases that State.Apply rejects.
 
-// A backlog counts as the result of a hold for as long again as the hold lasted, within these
-// limits (ns).
+// After a hold, a backlog is attributed to it for a drain period. That period is as long as the
+// hold was, clamped to these limits (ns).
 const (
 	shortestDrain = int64(time.Minute)
 	longestDrain  = int64(time.Hour)
@@ -81,14 +82,14 @@ func (lim *rateAndConcurrencyLimiter) syncHold(q *queueState, next store.Shut) {
 	q.unblock()
 }
 
-// followRelease starts the time for draining the backlog if a hold has ended.
+// followRelease starts the drain period if the change from was to next ends a hold.
 func (k *circuitBreaker) followRelease(was, next store.Shut, elapsed int64) {
 	if was.Since != 0 && was.Since != next.Since {
 		k.drainsUntil = max(k.drainsUntil, drainEnd(was, elapsed))
 	}
 }
 
-// drainEnd returns until when a hold that ends at the given time explains a backlog, in elapsed ns.
+// drainEnd returns the end of the drain period, in elapsed ns, for a hold that ends at end.
 func drainEnd(s store.Shut, end int64) int64 {
 	return end + min(max(end-s.Since, shortestDrain), longestDrain)
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A probeClass says how well a run suits as the probe of a tripped breaker. Breakers with
-// OnRetryAfter or MaxPause probe often, so they replace the next run of the regular order with
-// a better one that could start. That only ever exchanges one start for another.
+// A probeClass rates a run's suitability as the probe of a tripped breaker. Breakers with
+// OnRetryAfter or MaxPause probe often, so they replace the next run in dispatch order with a more
+// suitable run that could start. The choice never changes the number of runs that start.
 //
 // Each class has its own partitions and groups, so the choice scans no runs. In other queues,
 // all runs are a freshProbe.
@@ -17,17 +17,18 @@ type probeClass uint8
 
 const (
 	freshProbe     probeClass = iota
-	refusedProbe              // its handler asked for a delay, and may always do so
-	singleUseProbe            // at most once, so a failed probe loses it
+	refusedProbe              // its handler returned RetryAfter, and may do so every time
+	singleUseProbe            // AtMostOnce, so a failed probe fails the run
 )
 
-// singleUseProbeEvery is how long (ns) a hold prefers refused runs to at-most-once runs. It then
-// spends one of those, or a run that is always refused could stop them forever.
+// singleUseProbeEvery is the time (ns) for which a hold prefers a refusedProbe to a singleUseProbe.
+// It then uses one singleUseProbe. Otherwise a run that always returns RetryAfter could block the
+// at-most-once runs forever.
 const singleUseProbeEvery = int64(15 * time.Minute)
 
 func choosesProbes(b store.Breaker) bool { return b.OnRetryAfter || b.MaxPause != 0 }
 
-// sameProbeChoice reports whether two configurations of a queue classify its runs alike.
+// sameProbeChoice reports whether two configurations of a queue give its runs the same probeClass.
 func sameProbeChoice(a, b *store.Queue) bool {
 	settings := func(q *store.Queue) [4]bool {
 		return [4]bool{choosesProbes(q.Breaker), choosesProbes(q.KeyBreaker), q.Breaker.OnRetryAfter, q.KeyBreaker.OnRetryAfter}
@@ -141,7 +142,8 @@ func (g *schedulingPass) startableIn(group *perQueueReadyRuns) *runHeap {
 	return nil
 }
 
-// keyOfHead returns the key of w's first run, or nil if it has none or its queue does not use keys.
+// keyOfHead returns the key of w's first run, or nil if the run has no key or its queue does not
+// use keys.
 func (b *readyQueue) keyOfHead(w *runHeap) *concurrencyKeyUsage {
 	if h := w.head().loose; h != 0 {
 		return b.looseKeys.keys[h-1]

@@ -12,8 +12,8 @@ import (
 // [idleSweeper] visits in one hold of the dispatcher's lock.
 var sliceSize = threshold.New(4096, 1)
 
-// maxScanRestarts limits how often rebuilds make a scan start over. The last try keeps
-// the lock, other than for a lookup, which costs less than each of those rebuilds did.
+// maxScanRestarts limits how often a scan restarts because of a rebuild. The last try holds the
+// lock throughout, except during lookups. That costs less than any one of the rebuilds did.
 const maxScanRestarts = 2
 
 // A scan is a read of the dispatcher whose cost grows with the backlog. It holds the lock
@@ -108,7 +108,7 @@ func (s *scan) lookUp(view StateView, read func(*store.State)) {
 	s.release(func() { view(read) })
 }
 
-// liveRun looks up an unfinished run, and returns nil if there is none.
+// liveRun returns the unfinished run with the given ID, or nil.
 func (s *scan) liveRun(view StateView, id store.RunID) (r *store.Run) {
 	s.lookUp(view, func(st *store.State) { r = st.LiveRun(id) })
 	return r

@@ -13,7 +13,7 @@ import (
 type stoppingPermits struct {
 	byFence  map[uint64]leaseState
 	sessions map[uint64]bool // of all such handlers, including those without a permit
-	expiry   int64           // when the oldest exceeds [store.StopTimeout], elapsed ns; 0 if there is none
+	expiry   int64           // when the oldest exceeds [store.StopTimeout], elapsed ns, or 0
 }
 
 func stoppingIn(st *store.State) storebridge.StoppingHandlers[store.Run, store.Schedule] {
@@ -36,7 +36,8 @@ func (d *Dispatcher) followStopping(st *store.State, handlers []*store.Run) {
 			}
 			d.timers.freed(st, h)
 		case !counted:
-			// Like a Critical run, it counts on top of the workers' slots, which its own may have left.
+			// Like a Critical run, the handler counts in addition to the workers' slots, because
+			// its own worker may no longer be attached.
 			l = leaseState{
 				session: h.Session, fence: h.Fence, urgent: true,
 				queue: d.limits.queue(h.Spec.Queue), tenant: d.fair.tenant(h.Spec.Tenant), key: d.limits.keyOf(h),

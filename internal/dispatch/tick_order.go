@@ -7,9 +7,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A tickOrder puts the ticks of a log entry in the order of their times if one of them was missed.
-// An ordered queue executes their runs in the order of the commands, and other queues in that of
-// the runs' IDs, which embed those times.
+// A tickOrder sorts the ticks of a log entry by time if one of them was missed. An ordered queue
+// executes their runs in command order. Other queues execute them in the order of their run IDs,
+// which embed the tick times.
 //
 // The timers cannot give that order. They are in several lanes, and are set for a schedule's first
 // missed tick, whereas its last one usually runs. The zero value is empty.
@@ -19,7 +19,7 @@ type tickOrder struct {
 	onTime   bool // a full queue would block one of the ticks, not delay it
 }
 
-// An orderedCommand decides a schedule's ticks, or starts one that it makes up.
+// An orderedCommand decides a schedule's ticks, or starts one of its catch-up ticks.
 type orderedCommand struct {
 	index int   // in the entry's commands
 	at    int64 // of its first run, elapsed ns
@@ -41,8 +41,8 @@ func (o *tickOrder) placeNext(e *logEntryBuilder, clock store.Clock, tick int64)
 	o.commands = append(o.commands, orderedCommand{len(e.b.Commands), e.elapsedAt(clock, tick)})
 }
 
-// admits reports whether the ticks that sc makes up may go before the ticks of e. They must not
-// take the room that a tick on time needs in a queue or tenant.
+// admits reports whether the catch-up ticks of sc may precede the ticks of e. They must not use the
+// queue or tenant capacity that an on-time tick needs.
 func (o *tickOrder) admits(e *logEntryBuilder, sc *store.Schedule) bool {
 	if !o.onTime {
 		return true
@@ -67,8 +67,8 @@ func (o *tickOrder) sort(e *logEntryBuilder) {
 	}
 }
 
-// startMadeUp starts the missed ticks that e queues, as far as they need not wait. The next entry
-// would start them behind the later ticks of other schedules.
+// startMadeUp starts the catch-up ticks that e queues, unless they have to wait. If that were left
+// to the next entry, they would start after the later ticks of other schedules.
 func (a *timerQueue) startMadeUp(e *logEntryBuilder) {
 	ticks := e.tickOrder.commands
 	for _, c := range ticks {

@@ -8,23 +8,23 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A workerHold keeps a new leader from deciding the missed ticks of the schedules that remote
-// workers declare, because a returning worker may declare another catch-up policy. A worker
-// stores its declarations before it attaches.
+// A workerHold makes a new leader postpone its decision on the missed ticks of schedules that
+// remote workers declare, because a reconnecting worker may declare a different catch-up policy. A
+// worker stores its declarations before it attaches, so the policy is final once it has attached.
 //
-// Unlike a [declarationHold], it holds only ticks whose runs could not start anyway. It also
-// changes no outcome of an unchanged schedule, so a tick is released as soon as:
-//   - a worker has its task;
+// Unlike a [declarationHold], it holds only ticks whose runs could not start anyway. The hold must
+// not change the outcome for an unchanged schedule, so a tick is released as soon as:
+//   - a worker has a handler for its task;
 //   - its schedule's next tick is about to be due, and could supersede it;
 //   - a later tick without a worker is decided, whose run would go first;
-//   - the term is maxDeclarationHold old, since an autoscaler may wait for a pending run.
+//   - the leader's term is maxDeclarationHold old, since an autoscaler may wait for a pending run.
 type workerHold struct {
 	until int64 // elapsed ns
 
 	ticks   map[uint64]*heldTick // by schedule number; includes the released ones
-	waiting map[string]int       // counts the others by task
-	nextDue int64                // when one of those must be released at the latest, elapsed ns
-	passed  int64                // the latest place of a decided tick without a worker
+	waiting map[string]int       // number of unreleased entries in ticks, by task
+	nextDue int64                // earliest deadline of the unreleased entries, elapsed ns
+	passed  int64                // latest heldTick.place decided without a worker
 
 	// These are valid for one log entry.
 	handled  map[string]bool // by task
@@ -35,11 +35,11 @@ type workerHold struct {
 type heldTick struct {
 	armed int64 // [store.Schedule].Next
 	task  string
-	place int64 // see [timerQueue.placeOf]
+	place int64 // position in the order of decisions; see [timerQueue.placeOf]
 
-	since, until int64 // the hold; a release moves until to that moment
+	since, until int64 // start and deadline of the hold; a release sets until to now
 	released     bool
-	replacement  *store.Schedule // the definition of a put that waits for the decision, if any
+	replacement  *store.Schedule // the new definition, if a put is waiting for the decision
 }
 
 // of returns the hold of the armed tick of sc, or nil.
@@ -55,7 +55,8 @@ func (h *workerHold) holds(sc *store.Schedule) bool {
 	return t != nil && !t.released
 }
 
-// delay returns how long (ns) the armed tick of sc was held.
+// delay returns the time (ns) for which the armed tick of sc was held, or 0 if it is still held or
+// never was.
 func (h *workerHold) delay(sc *store.Schedule) int64 {
 	if t := h.of(sc); t != nil && t.released {
 		return t.until - t.since
@@ -79,7 +80,8 @@ func (a *timerQueue) holdForWorker(e *logEntryBuilder, sc *store.Schedule) bool 
 		return false
 	}
 
-	// The ticks of other schedules wait too, so that they keep their order.
+	// While any tick is held, also hold the ticks of schedules that no worker declares, to preserve
+	// their order.
 	t := &heldTick{armed: sc.Next, task: spec.Task, place: a.finalPlace(e, sc), until: a.latestRelease(e, sc, spec)}
 	byWorker := sc.Declaration != nil && sc.Declaration.ByWorker
 	mayWait := t.until > e.elapsed && t.place >= h.passed && len(h.ticks) < maxDecisions.Get()
@@ -104,14 +106,15 @@ func (a *timerQueue) holdForWorker(e *logEntryBuilder, sc *store.Schedule) bool 
 	return true
 }
 
-// latestRelease returns the elapsed time until which the ticks of sc can wait without an effect
-// on their outcome, or 0. spec holds the options of their runs.
+// latestRelease returns the elapsed time until which the ticks of sc can be held without changing
+// their outcome, or 0 if they cannot be held. spec holds the options of their runs.
 func (a *timerQueue) latestRelease(e *logEntryBuilder, sc *store.Schedule, spec *store.Spec) int64 {
 	clock := sc.Trigger.TickClock()
 	now := e.on(clock)
 	missed := now-sc.Next > missedAfter
 
-	// ExpireAfter counts from the tick. In an ordered queue, later enqueues would go first.
+	// A delay would count against ExpireAfter, which starts at the tick. In an ordered queue, it
+	// would let later enqueues overtake the run.
 	if !missed || spec.ExpireAfter > 0 || e.st.Queue(spec.Queue).Ordered || a.triggers.isCustom(sc) {
 		return 0
 	}
@@ -125,7 +128,7 @@ func (a *timerQueue) latestRelease(e *logEntryBuilder, sc *store.Schedule, spec 
 	return a.returning.until
 }
 
-// missedTickLead is how long (ns) before a schedule's next tick its held ticks are released.
+// missedTickLead is the time (ns) between the release of a schedule's held ticks and its next tick.
 const missedTickLead = 10 * releaseAhead
 
 // finalPlace returns the elapsed time of the first due tick of sc that its policy runs.
@@ -138,7 +141,9 @@ func (a *timerQueue) isAttached(task string) bool {
 	return slices.ContainsFunc(a.ready.index.workers, func(w *workerState) bool { return w.tasks[task] })
 }
 
-// isHandled reports whether an attached worker has the task, or a node, whose worker attaches last.
+// isHandled reports whether an attached worker or a live node has a handler for the task. A node
+// counts as soon as it has a session, because its own worker attaches last. The result is cached
+// for the current log entry.
 func (a *timerQueue) isHandled(st *store.State, task string) bool {
 	h := &a.returning
 	handled, known := h.handled[task]
@@ -201,7 +206,8 @@ func (a *timerQueue) updateWorkerHold(e *logEntryBuilder) {
 	}
 }
 
-// releaseBefore decides the held ticks that precede a place, and holds no more of them.
+// releaseBefore decides the held ticks that are ordered before place, and prevents such ticks from
+// being held later.
 func (a *timerQueue) releaseBefore(e *logEntryBuilder, place int64) {
 	h := &a.returning
 	if place <= h.passed {
@@ -218,7 +224,8 @@ func (a *timerQueue) releaseBefore(e *logEntryBuilder, place int64) {
 	}
 }
 
-// release ends the hold t of a schedule, and decides its ticks unless it has changed meanwhile.
+// release ends the hold t of the schedule with the given number. It then decides the schedule's
+// ticks, unless the schedule was paused, deleted or rearmed during the hold.
 func (a *timerQueue) release(e *logEntryBuilder, number uint64, t *heldTick) {
 	if t.released {
 		return

@@ -30,7 +30,8 @@ const (
 	// BranchCancelsSteps cancels the task steps that a canceled branch waits for.
 	BranchCancelsSteps
 
-	// DefaultRetryStates makes a bulk retry without states select what it does over HTTP.
+	// DefaultRetryStates makes a bulk retry without states select the same runs as it does over
+	// HTTP.
 	DefaultRetryStates
 
 	// DeclaredChanges applies a declaration's change of a calendar, or of whether a schedule is paused.
@@ -49,19 +50,20 @@ const (
 	// and overlap policies until it returns.
 	CanceledHandlersCount
 
-	// ExplicitStorage refuses a node that neither has a data directory nor declines one.
+	// ExplicitStorage requires a node to set a data directory, or to opt out of one explicitly.
 	ExplicitStorage
 
-	// RequiredTimeouts refuses a handler whose task has no timeout.
+	// RequiredTimeouts requires the task of each handler to have a timeout.
 	RequiredTimeouts
 
-	// ExplicitConsoleAccess refuses a console that neither has credentials nor allows local access.
+	// ExplicitConsoleAccess requires a console to have credentials, or to allow local access
+	// explicitly.
 	ExplicitConsoleAccess
 
-	// StrictOptions refuses an option that discards an earlier one, or a part of one.
+	// StrictOptions rejects an option that discards all or part of an earlier one.
 	StrictOptions
 
-	// LosslessInputs refuses an input that JSON would change.
+	// LosslessInputs rejects an input that a JSON round trip would change.
 	LosslessInputs
 
 	// EnforcedMemoryLimit makes backpressure count the limit of a hidden parent cgroup, and a
@@ -75,8 +77,8 @@ const (
 	// under a concurrency limit. A batch releases its worker slot while it waits.
 	DetectedDeadlocks
 
-	// ViableStandby refuses to start a standby whose log store or schedule dependencies would
-	// fail its takeover.
+	// ViableStandby makes a standby fail to start if its log store or schedule dependencies would
+	// make its takeover fail.
 	ViableStandby
 
 	// DrainIsOutage applies CatchUpNone to the ticks that come due while a leader drains.

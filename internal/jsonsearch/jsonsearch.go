@@ -40,7 +40,8 @@ func containsQuoted(data []byte, text string, quoted []byte) bool {
 	return bytes.Contains(quoted, []byte(`\u00`)) && bytes.Contains(data, []byte(unescapeHTML.Replace(string(quoted))))
 }
 
-// unescapeHTML reverts the escapes that Go's JSON encoder adds, and those of other languages do not.
+// unescapeHTML reverts the HTML escapes that Go's JSON encoder adds. Encoders in other languages do
+// not add them.
 var unescapeHTML = strings.NewReplacer(`\u003c`, "<", `\u003e`, ">", `\u0026`, "&", `\\`, `\\`)
 
 // respell appends data to out, with each escape replaced by Go's spelling of its character.

@@ -77,7 +77,7 @@ func (m *Meter) logIgnoredLimit(limit uint64) {
 // limit, whichever is lower, or 0 if neither is set.
 func (m *Meter) Usage() float64 { return m.UsageWith(0) }
 
-// UsageWith returns what [Meter.Usage] would be if the live heap grew by extra bytes.
+// UsageWith is like [Meter.Usage], but assumes that the live heap has grown by extra bytes.
 func (m *Meter) UsageWith(extra uint64) float64 {
 	soft, hard := softLimit(), m.hardLimit()
 	if min(soft, hard) == unlimited {

@@ -56,13 +56,14 @@ func (p *pressureSample) at(wall int64) *overloadSample {
 	return p.node
 }
 
-// dormant reports whether only later hours are full, and no run has asked for them since p was
-// taken. That can last for months, so it must not cause costly measurements.
+// dormant reports whether only future hours are full, and no new run has been due in one of them
+// since p was sampled. That state can last for months, so it must not cause costly measurements.
 func (p *pressureSample) dormant(now int64) bool {
 	return p != nil && p.at(now) == nil && !p.consulted.Load()
 }
 
-// hourRejectionReason returns why the hour in which run is due has no room for it, or "".
+// hourRejectionReason returns the reason to reject run because the hour in which it is due is full,
+// or "".
 func (p *pressureSample) hourRejectionReason(run *store.NewRun, spec *store.Spec, now int64) string {
 	h := p.hourAt(dueWall(run, now))
 	if h == nil {

@@ -41,9 +41,9 @@ func RejectionOf(err error) telemetry.Rejection {
 	return telemetry.RejectedOther
 }
 
-// An EnqueueRequest counts the rejection of a request that passes through several layers, such
-// as the HTTP API and then the Go API. Only the outermost knows whether the request failed
-// in the end, so the others leave the count to it. It is not safe for concurrent use.
+// An EnqueueRequest counts the rejection of a request that passes through several layers, such as
+// the HTTP API and then the Go API. Only the outermost layer sees the final result, so only it
+// counts the rejection. It is not safe for concurrent use.
 type EnqueueRequest struct {
 	runs *RunService
 	task string // as reported by an inner layer

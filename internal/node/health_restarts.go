@@ -9,10 +9,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// restartsByDeploys returns how often the end of a process has restarted run since its
+// restartsByDeploys returns the number of times that run was restarted by a process exit since its
 // checkpoint last changed, or 0 if that is too few to report. run may be nil.
 //
-// A preemption is an interruption too. It is recognized by its worker still being alive.
+// Preemptions also count as interruptions. They are excluded by checking whether the attempt's
+// worker is still alive.
 func restartsByDeploys(st *store.State, run *store.Run) int {
 	if run == nil || run.More == nil || !dispatch.OftenRestarted(run) {
 		return 0

@@ -83,8 +83,8 @@ func causeOf(e *RunStateExplanation) health.Text {
 	return health.Detail(message.MissedRun, e.Run.ID, reason)
 }
 
-// findUnfinished searches for an unfinished run of a problem that opens without an example, as
-// when a few runs of a large batch hang. The result is zero if there is none.
+// findUnfinished searches for an unfinished run to cite when a problem opens without an example, as
+// when a few runs of a large batch hang. It returns the zero ID if it finds no such run.
 func (m *objectiveMonitor) findUnfinished(ctx context.Context, task string, f *objective.Finding) (found store.RunID) {
 	wall, elapsed := m.replica.LeaderNow()
 	dueBy := wall - elapsed + f.DueBy

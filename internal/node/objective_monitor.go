@@ -57,8 +57,8 @@ func (n *Node) leadObjectives(ctx context.Context) {
 	}
 }
 
-// poll checks the objectives until ctx is done or there are none. The first check waits too, so
-// that workers can deliver the results that a failover has delayed.
+// poll checks the objectives until ctx is done or no task has one. It also sleeps before the first
+// check, so that workers can deliver the results that a failover has delayed.
 func (m *objectiveMonitor) poll(ctx context.Context) {
 	poller := timeskip.From(ctx).NewPoller("the check of objectives")
 	defer poller.Stop()

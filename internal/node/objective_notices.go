@@ -17,7 +17,7 @@ type guessFilter struct {
 
 func (s *ObjectiveService) newGuessFilter() guessFilter { return guessFilter{s.replica, s.Active()} }
 
-// replaces reports whether p guesses about a task whose objective judges the same runs.
+// replaces reports whether p is a heuristic warning about runs that their task's objective covers.
 func (f guessFilter) replaces(p health.Problem) bool {
 	if len(f.targets) == 0 || !p.Guessed() {
 		return false
@@ -46,9 +46,9 @@ func (f guessFilter) apply(problems []health.Problem) []health.Problem {
 	return problems
 }
 
-// summarize is like [health.SummarizeSample], but lists and counts notices apart from warnings.
-// They then neither crowd out a warning nor raise one by their number. The omitted problems count
-// as warnings unless the sample has none.
+// summarize is like [health.SummarizeSample], but lists and counts notices separately, so that they
+// neither displace a warning nor add up to one. The omitted problems count as warnings, unless the
+// sample contains only notices.
 func (f guessFilter) summarize(problems []health.Problem, omitted int, more *health.Definition) []health.Problem {
 	var warnings, notices []health.Problem
 	for _, p := range problems {

@@ -97,7 +97,7 @@ func (s *ObjectiveService) Statuses() (all []ObjectiveStatus) {
 	return all
 }
 
-// Active returns the objectives that apply, by task. It is nil if there are none.
+// Active returns the objectives that apply, by task, or nil if no objective applies.
 func (s *ObjectiveService) Active() (active objective.Targets) {
 	for _, task := range s.tasks() {
 		if report := s.report(task); report.Verdict.Declared != 0 && !report.Dropped {
@@ -150,7 +150,7 @@ func (s *ObjectiveService) tasks() []string {
 func (s *ObjectiveService) facts(task string) (f objective.Facts) {
 	wall, elapsed := s.replica.LeaderNow()
 	s.replica.View(func(st *store.State) {
-		ahead := max(st.Meta().Elapsed-elapsed, 0) // an entry may have been applied meanwhile
+		ahead := max(st.Meta().Elapsed-elapsed, 0) // an entry may have been applied since LeaderNow
 		f = storeops.Table.Objectives(st).Facts(task, wall+ahead, elapsed+ahead)
 	})
 	return f

@@ -17,8 +17,8 @@ func WithPeriodWarnings(ctx context.Context, report func(text string)) context.C
 	return context.WithValue(ctx, periodWarningKey{}, report)
 }
 
-// WatchRetry is called before run is retried, and its result once that has succeeded. The result
-// warns if a scheduled run's period is thereby processed twice.
+// WatchRetry must be called before run is retried. Call the returned function once the retry has
+// been accepted. It warns if the retry makes a schedule process the same period twice.
 func (r *RunService) WatchRetry(ctx context.Context, run *store.Run) (retried func()) {
 	if !run.State.Final() || run.More == nil || run.More.Schedule == "" {
 		return func() {}
@@ -27,8 +27,9 @@ func (r *RunService) WatchRetry(ctx context.Context, run *store.Run) (retried fu
 	r.replica.View(func(st *store.State) { repeats = usage.RepeatsPeriod(st, run) })
 
 	return func() {
-		// A bulk retry may have restarted another run meanwhile. Once this one has finished,
-		// the schedule's last success may be its own.
+		// Check again, because a bulk retry may have restarted another run since the first check.
+		// Skip that if this run has already finished, since it may now be the schedule's last
+		// success.
 		if !repeats && r.replica.AwaitOwnWrites(ctx) == nil {
 			r.replica.View(func(st *store.State) { repeats = st.LiveRun(run.ID) != nil && usage.RepeatsPeriod(st, run) })
 		}

@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// FlushDelay is how long a line may stay unfinished before a [FlushTimer] logs it.
+// FlushDelay is the longest time that a line stays unfinished before a [FlushTimer] logs it.
 const FlushDelay = 5 * time.Second
 
 // A FlushTimer limits the time for which a writer buffers an unfinished line. The time counts

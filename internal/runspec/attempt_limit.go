@@ -16,8 +16,9 @@ func AsDeclared(spec *store.Spec) *store.Spec {
 	return s
 }
 
-// setLimitOrigin records in to, a changed copy of a run's options from, where its attempt limit
-// comes from. A default that nobody chose, as when only the backoff changes, leaves it lifted.
+// setLimitOrigin records the origin of the attempt limit in to, which is a modified copy of a run's
+// options from. A lifted limit stays lifted if to has the default limit only implicitly, as when
+// just the backoff changes.
 func setLimitOrigin(to, from *store.Spec, chosen bool) {
 	switch {
 	case chosen:

@@ -21,7 +21,7 @@ type Objectives interface {
 	// Facts returns a copy of the facts about a task at the given time. It is zero if the task has no objective.
 	Facts(task string, wall, elapsed int64) objective.Facts
 
-	// Dropped reports whether the task's last process has had a successor without it since the
-	// given elapsed time. A process that is only down has none.
+	// Dropped reports whether the last process that had the task was replaced by one without it, as
+	// of the given elapsed time. A process that is merely down does not count as replaced.
 	Dropped(task string, since int64) bool
 }

@@ -1,10 +1,11 @@
 package storebridge
 
-// TaskChanges describes how the defaults that are in force for tasks change. It must not be used
-// after the state has changed.
+// TaskChanges describes changes to the effective defaults of tasks. It must not be used after the
+// state has changed.
 type TaskChanges interface {
-	// NextTakeover returns the elapsed time at which another release's defaults next replace those of
-	// a task, as after a rollback, or 0. Unstarted runs get them with the first log entry from then on.
+	// NextTakeover returns the next elapsed time at which a task switches to another release's
+	// defaults, as after a rollback, or 0. Unstarted runs get them with the first log entry from
+	// then on.
 	NextTakeover() int64
 
 	// Rescoped returns, in no order, the tasks that gained UniquePerTenant in the last log entry

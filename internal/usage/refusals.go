@@ -10,9 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// DiscardingOption reports an option that discards an earlier one, or a part of one. If e
-// refuses that, it returns an error that wraps [store.ErrInvalid]. Otherwise it warns like
-// [Reporter.Option].
+// DiscardingOption reports an option that discards all or part of an earlier one. If e has
+// [edition.StrictOptions], it returns an error that wraps [store.ErrInvalid]. Otherwise it warns
+// like [Reporter.Option].
 func (r *Reporter) DiscardingOption(e edition.Edition, name, format string, args ...any) error {
 	if e.Has(edition.StrictOptions) {
 		return refusalError(fmt.Sprintf(format, args...))
@@ -21,7 +21,8 @@ func (r *Reporter) DiscardingOption(e edition.Edition, name, format string, args
 	return nil
 }
 
-// InputLoss is [Reporter.Loss] for an input of task, which e may refuse.
+// InputLoss is [Reporter.Loss] for an input of task. If e has [edition.LosslessInputs], an
+// unintended loss is an error.
 func (r *Reporter) InputLoss(e edition.Edition, task string, loss *payload.Loss) error {
 	switch unintended := loss.Unintended(); {
 	case unintended == nil:

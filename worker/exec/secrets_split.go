@@ -2,15 +2,16 @@ package exec
 
 import "strings"
 
-// safeSplit returns the length of the longest prefix of text that can be redacted by itself,
-// whatever follows text. No secret that starts in that prefix can end after it.
+// safeSplit returns the length of the longest prefix of text that can be redacted now, regardless
+// of the output that follows text. No secret that starts in that prefix can end after it.
 func (r *redactor) safeSplit(text string) int {
 	if len(r.forms) == 0 {
 		return len(text)
 	}
 	text = strings.TrimSuffix(text, `\`) // it may start a separator
 
-	// A wrapped secret is matched without separators. offsets maps joined to text.
+	// A secret that is wrapped across lines is matched with the separators removed. offsets[i] is
+	// the position of joined[i] in text.
 	joined, offsets := stripSeparators(text), make([]int, 0, len(text))
 	for i := 0; i < len(text); {
 		n := separatorLen(text[i:])
@@ -36,8 +37,9 @@ func (r *redactor) safeSplit(text string) int {
 	}
 }
 
-// firstSpanning returns the first offset in text at which one of forms may start and then
-// extend past end. It returns end if there is none.
+// firstSpanning returns the first offset in text at which one of forms may start and then extend
+// past end. A form that is cut off by the end of text counts as a match. Without a match, it
+// returns end.
 func firstSpanning(text string, forms []string, end int) int {
 	first := end
 	for _, form := range forms {

@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	// A judgment reads the newest sampledFailures of an outage, and the successes since. With
-	// sampledSuccesses of those, failures have become rare.
+	// A judgment reads the newest sampledFailures failures of an outage, and the successes since
+	// the first of them. If it finds sampledSuccesses successes, failures have become rare.
 	sampledFailures  = 50
 	sampledSuccesses = 2000
 
-	// recoveryGaps is the length of a streak of successes that ends an outage, as a multiple of
-	// the average streak during it. An unchanged outage has one in about e^15 failures.
+	// A streak of successes ends an outage if it is recoveryGaps times as long as the average
+	// streak during the outage. By chance, that happens about once in e^15 failures.
 	recoveryGaps = 15
 
 	// An outage is also over when its share of failures is below usualFactor times the usual one.
@@ -31,7 +31,7 @@ const (
 	removalDelay = 2 * time.Minute
 )
 
-// An OutageJudge decides from a bounded sample of runs whether open outages last. It is safe
+// An OutageJudge decides from a bounded sample of runs whether open outages are ongoing. It is safe
 // for concurrent use, and its zero value is ready.
 type OutageJudge struct {
 	mu     sync.Mutex
@@ -75,7 +75,7 @@ func (j *OutageJudge) LastFailure(ctx context.Context, r *replica.Replica, o Ope
 	if j.latest == nil {
 		j.latest = make(map[OpenOutage]judgment)
 	}
-	if failure == nil { // the same repair may have ended the task's other outages
+	if failure == nil { // the same fix may also end the task's other outages
 		maps.DeleteFunc(j.latest, func(other OpenOutage, old judgment) bool { return other.Task == o.Task && old.failure != nil })
 	}
 	j.latest[o] = judgment{failure, applied, now}
@@ -151,13 +151,13 @@ func (o OpenOutage) failureTime(run *store.Run) (at int64, ok bool) {
 		at = run.Finished
 	case gaveUp: // its cleanup is in progress
 		at = max(run.Started, o.Since)
-	default: // its further attempts are no further failures
+	default: // count a retrying run once, at its first failure
 		at = run.Failing().First
 	}
 	if o.Cause != 0 {
 		return at, at >= o.Since
 	}
-	return at, gaveUp && run.Failures > 0 && run.More != nil && run.More.Schedule == "" // like those of a verdict
+	return at, gaveUp && run.Failures > 0 && run.More != nil && run.More.Schedule == "" // as in a Verdict
 }
 
 // recovered reports whether the successes show that the outage is over. One is enough after a

@@ -15,7 +15,7 @@ import (
 
 // CheckLogStore returns [store.ErrInvalid] if open certainly cannot continue the Raft log of dir,
 // which another node has started. A nil open selects the default store. It does not call open, so
-// it accepts every function but that of package boltlog.
+// it can check only the default store and boltlog.Open, and accepts any other function.
 func CheckLogStore(dir string, open func(dir string) (cluster.LogStore, error)) error {
 	bolt := storebridge.Lookup[storebridge.BoltLog[cluster.LogStore]]()
 	var name, file string

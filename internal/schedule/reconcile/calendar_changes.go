@@ -28,7 +28,7 @@ func (c calendarRelease) applied(digest uint64) bool { return c.HasApplied && c.
 
 func decodeCalendarReleases(data []byte) calendarReleases {
 	releases := make(calendarReleases)
-	_ = json.Unmarshal(data, &releases) // a missing record has none
+	_ = json.Unmarshal(data, &releases) // a missing record leaves the map empty
 	return releases
 }
 
@@ -44,9 +44,9 @@ func (r *Reconciler) isOlderCalendarRelease(name string) bool {
 // declaration, so Start does not replace its result.
 func (r *Reconciler) NoteCalendarSet(name string) { r.calendarsSet.Store(name, nil) }
 
-// changesCalendar reports whether declaring the given times replaces stored. That includes a
-// change that a process without [Config].AppliesChanges has declared in vain, unless someone has
-// set the calendar since.
+// changesCalendar reports whether declaring the given times replaces stored. That includes a change
+// that was ignored when a process without [Config].AppliesChanges declared it, unless the calendar
+// has been set since.
 func (r *Reconciler) changesCalendar(stored *store.Calendar, except []store.Exclusion) bool {
 	_, alreadySet := r.calendarsSet.Load(stored.Name)
 	if !r.cfg.AppliesChanges || alreadySet || r.isOlderCalendarRelease(stored.Name) {

@@ -14,8 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// specsByQueue returns the default options of the known tasks, by queue and in order of task.
-// Those of proposed replace the registered ones.
+// specsByQueue returns the default options of the known tasks, by queue and sorted by task. The
+// defaults in proposed override the registered ones.
 func (r *Reconciler) specsByQueue(proposed *Config, started bool) map[string][]*store.Spec {
 	byTask := make(map[string]*store.Spec)
 	if started {
@@ -90,5 +90,5 @@ func shortestTimeout(tasks []*store.Spec) (shortest int64) {
 	return shortest
 }
 
-// lowerLimit returns the stricter of two limits, where 0 is none.
+// lowerLimit returns the stricter of two limits, where 0 means unlimited.
 func lowerLimit(a, b uint32) uint32 { return min(cmp.Or(a, b), cmp.Or(b, a)) }

@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// NextTicks returns [forecast.Schedule.NextTicks] of a stored schedule, or nil if there is none.
-// It calls no custom trigger.
+// NextTicks returns [forecast.Schedule.NextTicks] of a stored schedule, or nil if the schedule does
+// not exist. It calls no custom trigger.
 func (r *Reconciler) NextTicks(id string, n int) []time.Time {
 	stored := r.stored(id)
 	if stored == nil {

@@ -25,7 +25,7 @@ type Takeover struct {
 func (r *Reconciler) Takeover(ctx context.Context) *Takeover {
 	t := &Takeover{Schedules: make(map[string]*ScheduleDefinition), cfg: r.Declared()}
 	var inFiles []*ScheduleDefinition
-	if files, err := t.cfg.readAllFiles(ctx); err == nil { // Start applies nothing of invalid files
+	if files, err := t.cfg.readAllFiles(ctx); err == nil { // Start ignores the files if any is invalid
 		inFiles, t.sets = files.Definitions, []*DeclaredSchedules{t.cfg.InCode(), files}
 	}
 	for _, d := range slices.Concat(inFiles, r.cfg.Schedules) {
@@ -95,7 +95,8 @@ func (t *Takeover) Reverts(e PlannedEdit, stored *store.Schedule) bool {
 	}
 }
 
-// revertsFields takes an edit for undone if repeating it after the takeover would change something.
+// revertsFields reports whether the takeover would undo an edit of fields. It assumes so if
+// repeating the edit after the takeover would change the schedule.
 func (t *Takeover) revertsFields(d *ScheduleDefinition, stored *store.Schedule, e PlannedEdit) bool {
 	next := t.replacement(d, stored)
 	if next == nil && !t.prunes(stored) {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// maxRounds is how often both builds execute a program before a difference counts.
+// maxRounds is the number of times that both builds execute a program before a difference counts.
 const maxRounds = 16
 
 const never = time.Duration(math.MaxInt64)
@@ -48,10 +48,9 @@ type comparison struct {
 
 // judge compares the builds on one program.
 //
-// A difference may be chance, such as the order of two goroutines, so judge then
-// repeats the program. Each execution of the baseline can only reduce what is
-// compared. A difference counts if at least half of the candidate's executions
-// keep having one.
+// A difference may be due to chance, such as the order of two goroutines, so judge then repeats the
+// program. Each further execution of the baseline can only narrow the comparison. A difference
+// counts if at least half of the candidate's executions keep having one.
 func (c *comparison) judge(p *plan) (verdict, error) {
 	var baselines, candidates []trace
 	for round := 0; ; round++ {
@@ -82,8 +81,8 @@ func (c *comparison) judge(p *plan) (verdict, error) {
 	}
 }
 
-// compare compares one execution of the candidate with what all executions of
-// the baseline have in common. The traces are sorted.
+// compare compares one execution of the candidate with the events and warnings that all executions
+// of the baseline share. The traces must be sorted.
 //
 // One different event can change all later ones, so the comparison ends there,
 // even if the difference is intended. A warning changes nothing else.
@@ -166,7 +165,7 @@ func divergence(a, b []event) time.Duration {
 	return at
 }
 
-// between returns the part of a sorted list that lies in [from, to).
+// between returns the events of a sorted list whose times are in [from, to).
 func between(events []event, from, to time.Duration) []event {
 	index := func(at time.Duration) int {
 		i, _ := slices.BinarySearchFunc(events, at, func(e event, at time.Duration) int { return cmp.Compare(e.At, at) })
@@ -186,7 +185,7 @@ func without(events, others []event) []event {
 	return rest
 }
 
-// countWarning returns how many of the traces have w's kind at its time.
+// countWarning returns the number of traces that have a warning with w's kind and time.
 func countWarning(w warning, traces ...trace) (n int) {
 	for _, t := range traces {
 		if slices.ContainsFunc(t.Warnings, func(other warning) bool { return other.At == w.At && other.Kind == w.Kind }) {

@@ -10,9 +10,9 @@ import (
 type intendedDifference struct {
 	name string
 
-	// excuses reports whether the change explains a difference. It must recognize
-	// both the situation and the new behavior, from the plan and the traces, and
-	// never from the seed. What it excuses hides the rest of that program.
+	// excuses reports whether the change explains a difference. It must recognize both the
+	// situation and the new behavior, from the plan and the traces, and never from the seed. After
+	// an excused difference in events, the rest of that program is not compared.
 	excuses func(*difference) bool
 }
 
@@ -67,7 +67,7 @@ func ignoresExecutingRun(d *difference) bool {
 	})
 }
 
-// The earlier tick takes the slot of the later one or, if both start, that of another run.
+// The earlier tick takes the later tick's slot or, if both start, another run's slot.
 func ordersMissedTicks(d *difference) bool {
 	precedes := func(early, late event) bool {
 		outage := d.outageOf(early)
@@ -138,7 +138,8 @@ func refusesEndingRun(d *difference) bool {
 	return refused && started && ends
 }
 
-// Only the baseline starts a retried run while its exclusive handler, or that of a step, executes.
+// Only the baseline starts a retried run while an exclusive handler of the run, or of one of its
+// steps, still executes.
 func awaitsExclusiveHandler(d *difference) bool {
 	return slices.ContainsFunc(d.baseline.executing(d.at), func(old event) bool {
 		retried := slices.ContainsFunc(between(d.baseline.Events, old.At, d.at+1), func(e event) bool { return e.Action == retryRun || e.Action == retryMany })
@@ -162,7 +163,7 @@ func outlastsFailedRuns(d *difference) bool {
 	})
 }
 
-// An attempt was suspended after an unfinished run of the same task had begun to fail.
+// An attempt was suspended after an unfinished run of the same task started failing.
 func countsWaitAsSuccess(d *difference) bool {
 	return d.missingWarning.Kind == "task_failing" && all(d.missingWarning.Subjects, func(task string) bool {
 		unfinished := d.baseline.unfinished(d.at)

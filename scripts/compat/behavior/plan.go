@@ -15,8 +15,8 @@ const (
 	workflowTask = "workflow"
 )
 
-// A plan is a generated program, and what happens to it. Its times count from
-// the start of the program.
+// A plan is a generated program and the actions to perform on it. Its times count from the start of
+// the program.
 type plan struct {
 	Seed    uint64
 	Jobs    map[string]job // by name

@@ -47,8 +47,9 @@ func starvesLimitedQueue(d *difference) bool {
 	return overtakes(d) && slices.ContainsFunc(d.slowedBacklogs(2), d.plan.isLimitedBacklog)
 }
 
-// findKnownRegressions shows that the comparison can fail. It returns an error unless
-// each known regression is reported, in spite of what 0.10.0 intended, for one of the seeds.
+// findKnownRegressions shows that the comparison can fail. It returns an error unless each known
+// regression is reported for one of the seeds, even with the intended differences of 0.10.0
+// excused.
 func findKnownRegressions(ctx context.Context, repo string, seed, programs uint64) error {
 	c, err := newComparison(ctx, repo, selfTestBaseline, selfTestCandidate)
 	if err != nil {

@@ -63,7 +63,7 @@ func (s *summary) checkCoverage() error {
 	return nil
 }
 
-// timeline shows what led to the difference, and what each build did from there on.
+// timeline formats the events that led to the difference, followed by each build's next events.
 func (d *difference) timeline() string {
 	var b strings.Builder
 	list := func(mark string, events []event) {

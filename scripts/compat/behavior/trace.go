@@ -4,7 +4,7 @@ import "time"
 
 // This file is also compiled into the runner.
 
-// A trace is what a program observed in one execution.
+// A trace holds the observations from one execution of a program.
 type trace struct {
 	Events   []event
 	Warnings []warning
@@ -16,8 +16,8 @@ type event struct {
 	At   time.Duration
 	Kind eventKind
 
-	// Run stands for the idempotency key. It is the first input that was seen
-	// with the key or, for a scheduled run, the schedule and the first tick.
+	// Run is a stable substitute for the idempotency key: the first input that was seen with the
+	// key or, for a scheduled run, the schedule and the first tick.
 	Run                     string        `json:",omitzero"`
 	Task, Input             string        `json:",omitzero"`
 	Queue, Tenant, Priority string        `json:",omitzero"`
