@@ -17,21 +17,31 @@ func WithPeriodWarnings(ctx context.Context, report func(text string)) context.C
 	return context.WithValue(ctx, periodWarningKey{}, report)
 }
 
-// WatchRetry must be called before run is retried. Call the returned function once the retry has
-// been accepted. It warns if the retry makes a schedule process the same period twice.
-func (r *RunService) WatchRetry(ctx context.Context, run *store.Run) (retried func()) {
+// WatchRetry must be called before run is retried, and the returned function afterward. If the
+// retry was accepted and makes a schedule process the same period twice, that function warns.
+func (r *RunService) WatchRetry(ctx context.Context, run *store.Run) (done func(accepted bool)) {
 	if !run.State.Final() || run.More == nil || run.More.Schedule == "" {
-		return func() {}
+		return func(bool) {}
 	}
+	end := r.periodRetries.Begin(run)
 	var repeats bool
 	r.replica.View(func(st *store.State) { repeats = usage.RepeatsPeriod(st, run) })
 
-	return func() {
-		// Check again, because a bulk retry may have restarted another run since the first check.
-		// Skip that if this run has already finished, since it may now be the schedule's last
-		// success.
-		if !repeats && r.replica.AwaitOwnWrites(ctx) == nil {
-			r.replica.View(func(st *store.State) { repeats = st.LiveRun(run.ID) != nil && usage.RepeatsPeriod(st, run) })
+	return func(accepted bool) {
+		if !accepted {
+			end(false)
+			return
+		}
+
+		// Check again, because another run may have been restarted since the first check. If this
+		// run has already finished, the state cannot show that, since the run itself may now be
+		// the schedule's last success.
+		applied := !repeats && r.replica.AwaitOwnWrites(ctx) == nil
+		others := end(true)
+		if applied {
+			r.replica.View(func(st *store.State) {
+				repeats = usage.SharesPeriod(st, run, others) || st.LiveRun(run.ID) != nil && usage.RepeatsPeriod(st, run)
+			})
 		}
 		if repeats {
 			r.warnOfPeriod(ctx, message.UsageRetryRepeatsPeriod, run)

@@ -34,6 +34,7 @@ type RunService struct {
 	usage      *usage.Reporter
 
 	retryWarnings sync.Map // by task, the last minute in which [RunService.NoteRetry] logged
+	periodRetries usage.ConcurrentRetries
 }
 
 // finishedChunkSize limits how long [RunService.Finished] holds the state lock.

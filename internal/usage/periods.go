@@ -26,12 +26,20 @@ func RepeatsPeriod(st *store.State, r *store.Run) bool {
 	}
 	return slices.ContainsFunc(others, func(id store.RunID) bool {
 		other := st.LiveRun(id)
-		if other == nil || id == r.ID {
-			return false
-		}
-		theirs, _ := other.Tick()
-		return theirs.Since != 0 && max(period.Since, theirs.Since) < min(period.At, theirs.At)
+		return other != nil && id != r.ID && overlaps(period, other)
 	})
+}
+
+// SharesPeriod reports whether one of others, which are runs of the same schedule, has a part of
+// the period of r.
+func SharesPeriod(st *store.State, r *store.Run, others []*store.Run) bool {
+	sc, period := periodOf(st, r)
+	return sc != nil && slices.ContainsFunc(others, func(other *store.Run) bool { return overlaps(period, other) })
+}
+
+func overlaps(period store.RunTick, r *store.Run) bool {
+	theirs, _ := r.Tick()
+	return theirs.Since != 0 && max(period.Since, theirs.Since) < min(period.At, theirs.At)
 }
 
 // LeavesPeriod reports whether the period of the unsuccessful run r belongs to another run of its

@@ -79,11 +79,9 @@ func (r *Service) proposeRetry(ctx context.Context, id store.RunID) error {
 
 // callRetry commits the retry c of run.
 func (r *Service) callRetry(ctx context.Context, run *store.Run, c *store.RunCommand) error {
-	retried := r.runner.WatchRetry(ctx, run)
+	done := r.runner.WatchRetry(ctx, run)
 	err := r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: c})
-	if err == nil {
-		retried()
-	}
+	done(err == nil)
 	return err
 }
 

@@ -18,7 +18,7 @@ type Runner interface {
 	AwaitUntil(ctx context.Context, id store.RunID, stop <-chan time.Time) (*store.Run, error)
 	NoteRejection(ctx context.Context, task string, err error)
 	NoteRetry(ctx context.Context, run *store.Run)
-	WatchRetry(ctx context.Context, run *store.Run) (retried func())
+	WatchRetry(ctx context.Context, run *store.Run) (done func(accepted bool))
 	NoteResolved(ctx context.Context, run *store.Run)
 }
 
