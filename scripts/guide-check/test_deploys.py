@@ -99,7 +99,7 @@ def test_queues_are_listed_in_pages(d: Deployment) -> None:
     d.write("commands.conf", commands("greet", "echo hello"))
     d.serve("--commands", "commands.conf", "--without-overtaking")
     for queue in ("mail/acme", "mail/globex", "reports"):
-        d.query("queues", "pause", queue)
+        d.query("queues", "set", queue, "--limit", "2")
 
     d.upgrade_node()
     d.observe("queues", "list", "--prefix", "mail/", "--limit", "1")
