@@ -82,13 +82,17 @@ func (w *world) checkContexts() {
 		for r := x.run; r != nil; r = r.parent {
 			total = total || r.last.Options["total_timeout"] != nil
 		}
+
+		// The leader counts a run's age from its assignment, which an isolated worker receives late.
+		deliveredLate := x.process.remote && w.disturbed(span{x.from - slack, x.from})
+		tooYoung := lasted < 10*time.Second-slack-x.process.batchWait && !deliveredLate
 		switch {
 		case x.killed():
 		case timeout > 0 && lasted > timeout+slack:
 			w.violateLocked("contexts", "%v continued for %v with a timeout of %v", x, lasted, timeout)
 		case errors.Is(x.cause, scheduler.ErrTimeout) && !errors.Is(x.cause, scheduler.ErrHeartbeatTimeout) && !total && lasted < cmp.Or(timeout, time.Hour)-slack:
 			w.violateLocked("contexts", "%v timed out after %v with a timeout of %v", x, lasted, timeout)
-		case errors.Is(x.cause, scheduler.ErrPreempted) && (!x.call.opts.has("Preemptible") || lasted < 10*time.Second-slack-x.process.batchWait):
+		case errors.Is(x.cause, scheduler.ErrPreempted) && (!x.call.opts.has("Preemptible") || tooYoung):
 			w.violateLocked("contexts", "%v was preempted after %v", x, lasted)
 		case errors.Is(x.cause, scheduler.ErrLeaseLost) && x.saved == unknownCheckpoint: // its rejection overtook the notice of a cancellation
 		case errors.Is(x.cause, scheduler.ErrLeaseLost) && !w.disturbed(x.span):
