@@ -59,10 +59,11 @@ func TestLongBadDeploy_ShipsEveryOrderOnce(t *testing.T) {
 	}
 }
 
-// awaitOrders waits until exactly want unfinished runs match.
+// awaitOrders waits until exactly want unfinished runs match. That can take minutes on a busy
+// machine, because a worker replays each incompatible run 150 times before it stops the run.
 func (d *deployment) awaitOrders(what string, want int, matches func(unfinishedRun) bool) {
 	d.t.Helper()
-	d.eventually(func() error {
+	err := retryFor(d.t.Context(), testTimeout, func() error {
 		var runs []unfinishedRun
 		if err := d.request("c", "/unfinished", &runs); err != nil {
 			return err
@@ -78,4 +79,7 @@ func (d *deployment) awaitOrders(what string, want int, matches func(unfinishedR
 		}
 		return nil
 	})
+	if err != nil {
+		d.t.Fatal(err)
+	}
 }

@@ -215,8 +215,10 @@ func (d *deployment) eventually(f func() error) {
 }
 
 // retry calls f until it succeeds, and returns its last error on timeout.
-func retry(ctx context.Context, f func() error) error {
-	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+func retry(ctx context.Context, f func() error) error { return retryFor(ctx, stepTimeout, f) }
+
+func retryFor(ctx context.Context, timeout time.Duration, f func() error) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for {
 		if err := f(); err == nil || harness.Sleep(ctx, 50*time.Millisecond) != nil {
