@@ -18,7 +18,7 @@ func TestNode_HaltsWhenFlushFindsAnotherOwner(t *testing.T) {
 		dir := t.TempDir()
 		n, err := cluster.Open(t.Context(), cluster.Setup{ID: "one", Dir: dir, Storage: storage(t, dir)})
 		noError(t, err)
-		defer n.Shutdown(t.Context()) //nolint:errcheck // the last flush cannot succeed
+		defer n.Shutdown(t.Context()) // the last flush cannot succeed
 		noError(t, n.Ready(t.Context()))
 		waitCluster(t, n)
 		openSession(t, n)
