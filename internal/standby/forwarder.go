@@ -57,6 +57,7 @@ type Forwarder struct {
 	node       *node.Node
 	reconciler *reconcile.Reconciler
 	introduced sync.Map // of declaration
+	completer  replica.Completer
 
 	// What the standby declares.
 	cfg      *node.Config
@@ -113,5 +114,5 @@ func (f *Forwarder) DefaultsOf(ctx context.Context, task string) (*store.TaskDef
 
 // ApplyDefaults is [replica.Replica.ApplyDefaults].
 func (f *Forwarder) ApplyDefaults(ctx context.Context, e *store.Enqueue) error {
-	return replica.ApplyDefaultsFrom(ctx, e, f)
+	return replica.ApplyDefaultsFrom(ctx, e, f, &f.completer)
 }

@@ -63,6 +63,7 @@ type Replica struct {
 	waiting waitingAttempts // see [Replica.TrackWait]
 
 	hubDefaults sync.Map // markedDefaults by task
+	completer   Completer
 
 	discardedFence atomic.Uint64 // of the last attempt whose discarded stream items were logged
 

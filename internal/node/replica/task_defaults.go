@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -106,7 +105,7 @@ func (r *Replica) otherSiteDefaults(d *store.TaskDefaults) (others []*store.Task
 // ApplyDefaults completes the runs in e that name their task without its definition.
 // It has no effect on the others, or if it is repeated.
 func (r *Replica) ApplyDefaults(ctx context.Context, e *store.Enqueue) error {
-	return ApplyDefaultsFrom(ctx, e, r)
+	return ApplyDefaultsFrom(ctx, e, r, &r.completer)
 }
 
 // A DefaultsSource returns the defaults of a task, or nil if it has none.
@@ -115,8 +114,8 @@ type DefaultsSource interface {
 }
 
 // ApplyDefaultsFrom is [Replica.ApplyDefaults] with the defaults of source.
-func ApplyDefaultsFrom(ctx context.Context, e *store.Enqueue, source DefaultsSource) error {
-	b := defaultsApplier{source: source, specs: slices.Clip(e.Specs)}
+func ApplyDefaultsFrom(ctx context.Context, e *store.Enqueue, source DefaultsSource, completer *Completer) error {
+	b := defaultsApplier{source: source, completer: completer, specs: slices.Clip(e.Specs)}
 	for i := range e.Runs {
 		n := &e.Runs[i]
 		if n.ByName == 0 {
@@ -142,7 +141,7 @@ func (r *Replica) WithStepDefaults(ctx context.Context, add *store.AddSteps) (*s
 	}
 	add = new(*add)
 	add.Steps = slices.Clone(add.Steps)
-	b := defaultsApplier{source: r, specs: slices.Clip(add.Specs)}
+	b := defaultsApplier{source: r, completer: &r.completer, specs: slices.Clip(add.Specs)}
 	for i := range add.Steps {
 		n := &add.Steps[i]
 		if n.Run.ByName != 0 && n.Step.Kind == store.StepTask {
@@ -158,8 +157,9 @@ func (r *Replica) WithStepDefaults(ctx context.Context, add *store.AddSteps) (*s
 
 // A defaultsApplier applies task defaults to the runs of one command.
 type defaultsApplier struct {
-	source DefaultsSource
-	specs  [][]byte // the command's, followed by the completed ones
+	source    DefaultsSource
+	completer *Completer
+	specs     [][]byte // the command's, followed by the completed ones
 
 	last completedSpec // most commands have only one
 	done map[specRequest]completedSpec
@@ -217,17 +217,12 @@ func (b *defaultsApplier) complete(ctx context.Context, q specRequest) (c comple
 		return c, err
 	}
 
-	own, err := new(store.Specs).Intern(raw)
+	completed, changed, err := b.completer.Complete(raw, q.set, d)
 	if err != nil {
-		return c, fmt.Errorf("run options: %v: %w", err, store.ErrInvalid)
+		return c, err
 	}
-	spec, err := runspec.Inherit(own, q.set, d)
-	if err != nil {
-		return c, fmt.Errorf("defaults of task %q: %w", d.Task, err)
-	}
-	spec.Key = own.Key // runs with different keys share a spec
 	c.index, c.defaults = q.index, d
-	if completed := spec.Encode(); !bytes.Equal(completed, raw) { // a caller often shares the task's definition
+	if changed {
 		c.index, b.specs = uint32(len(b.specs)), append(b.specs, completed)
 	}
 	return c, nil
