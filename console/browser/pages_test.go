@@ -139,14 +139,28 @@ func TestQueues_SetsRateLimit(t *testing.T) {
 func TestQueues_SetsOrderAndActiveLimit(t *testing.T) {
 	_, address := serve(t, console.Config{}, scheduler.WithQueue("mail", scheduler.Queue{Limit: 4}))
 	p := open(t, address)
+	tick := func(label string) {
+		checkbox := fmt.Sprintf("[...document.querySelectorAll('dialog[open] label')].find(x => x.textContent.includes(%q))?.querySelector('input')", label)
+		p.waitFor(checkbox, "the checkbox "+label)
+		eval[any](p, checkbox+".click()")
+	}
+
 	p.visit("queues")
 	p.tabTo("document.querySelector('.queues .edit')", "the limit of the queue")
 	p.typeKeys("\r")
 	p.fill("Active run limit", "5")
-	eval[any](p, "document.querySelectorAll('dialog[open] input[type=checkbox]').forEach(x => x.click())")
-	p.waitForText("Suspend a key")
+	for _, label := range []string{"Count interrupted attempts", "runs in order", "Suspend the queue", "Suspend a key"} {
+		tick(label)
+	}
 	p.press("Save limits")
-	p.waitForText("ordered by key · 0 of 5 active · circuit breaker per key")
+	p.waitForText("strict rate · ordered by key · 0 of 5 active · circuit breaker per key")
+
+	// A breaker's two modes exclude each other.
+	p.tabTo("document.querySelector('.queues .edit')", "the limit of the queue")
+	p.typeKeys("\r")
+	tick("Hold a key")
+	p.press("Save limits")
+	p.waitForText("0 of 5 active · follows RetryAfter per key")
 	p.checkAccessibleOnPhone()
 }
 
