@@ -152,7 +152,7 @@ func awaitsExclusiveHandler(d *difference) bool {
 func outlastsFailedRuns(d *difference) bool {
 	const healthLag = 30 * time.Second
 	return d.extraWarning.Kind == "task_failing" && all(d.extraWarning.Subjects, func(task string) bool {
-		warned := slices.ContainsFunc(d.baseline.Warnings, func(w warning) bool {
+		warned := slices.ContainsFunc(slices.Concat(d.baseline.Warnings, d.baseline.Logged), func(w warning) bool {
 			return w.At < d.at && w.Kind == "task_failing" && slices.Contains(w.Subjects, task)
 		})
 		outcomes := filter(between(d.baseline.Events, 0, d.at+1), func(e event) bool {

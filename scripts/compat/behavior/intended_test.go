@@ -89,6 +89,7 @@ func TestIntended_WarningOutlastsFailedRuns(t *testing.T) {
 	wantExcused(t, "recovered", differ(t, p, []event{failed, recovered}, before, after), false)
 	wantExcused(t, "canceled", differ(t, p, []event{ended(2*time.Minute, "canceled")}, before, after), false)
 	wantExcused(t, "never reported", differ(t, p, []event{failed}, trace{}, trace{}.warning(5*time.Minute, "task_failing", mailTask)), false)
+	wantExcused(t, "reported between two polls", differ(t, p, []event{failed}, trace{Logged: before.Warnings}, trace{}.warning(5*time.Minute, "task_failing", mailTask)), true)
 	wantExcused(t, "another task", differ(t, p, []event{failed}, before, before.warning(5*time.Minute, "task_failing", "other")), false)
 	wantExcused(t, "ends early", differ(t, p, []event{failed}, after, before), false)
 }

@@ -8,6 +8,10 @@ import "time"
 type trace struct {
 	Events   []event
 	Warnings []warning
+
+	// Logged has each warning at the time when it began, even if it ended before the next
+	// poll of Health. It is for intended differences, and is not compared.
+	Logged []warning
 }
 
 // An event is one observation. It holds nothing that is random or that a

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"strings"
@@ -22,6 +23,7 @@ type recorder struct {
 	mu       sync.Mutex
 	events   []event
 	warnings []warning
+	logged   []warning
 	names    map[scheduler.RunID]string          // by idempotency key
 	keys     map[scheduler.RunID]scheduler.RunID // by run
 	counts   map[string]int
@@ -141,10 +143,36 @@ func (r *recorder) recordHealth(h scheduler.Health) {
 	}
 }
 
+// A warningLog is a log handler that records the start of each health warning.
+type warningLog struct{ *recorder }
+
+func (warningLog) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
+func (l warningLog) WithAttrs([]slog.Attr) slog.Handler             { return l }
+func (l warningLog) WithGroup(string) slog.Handler                  { return l }
+
+func (l warningLog) Handle(_ context.Context, line slog.Record) error {
+	w := warning{At: l.now()}
+	for attr := range line.Attrs {
+		switch attr.Key {
+		case "problem":
+			w.Kind = attr.Value.String()
+		case "subject":
+			w.Subjects = []string{attr.Value.String()}
+		}
+	}
+
+	if w.Kind != "" {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.logged = append(l.logged, w)
+	}
+	return nil
+}
+
 func (r *recorder) trace() trace {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return trace{Events: slices.Clone(r.events), Warnings: slices.Clone(r.warnings)}
+	return trace{Events: slices.Clone(r.events), Warnings: slices.Clone(r.warnings), Logged: slices.Clone(r.logged)}
 }
 
 var sentinels = map[string]error{

@@ -123,7 +123,7 @@ func (a *app) declarations() []scheduler.Option {
 	r := a.release
 	h := &handlers{recorder: a.recorder, jobs: a.plan.Jobs, release: r}
 	opts := []scheduler.Option{
-		scheduler.WithLogger(slog.New(slog.DiscardHandler)),
+		scheduler.WithLogger(slog.New(warningLog{a.recorder})),
 		scheduler.WithDataDir(a.dir),
 		scheduler.WithDiskReserve(0), // the machine's free space must not matter
 		scheduler.WithConcurrency(r.Slots),
