@@ -37,7 +37,7 @@ func (w *world) runErrand(ctx context.Context, tenant string) (scheduler.RunID, 
 }
 
 // startErrand starts the errand of x, if it has one, and checks that every execution gets the
-// same run. await waits for it.
+// same run. await waits for it, and must be called outside any branch.
 func (w *world) startErrand(ctx context.Context, x *execution) (await func() error, _ error) {
 	if !x.call.errand {
 		return func() error { return nil }, nil
@@ -58,7 +58,7 @@ func (w *world) startErrand(ctx context.Context, x *execution) (await func() err
 	})
 
 	return func() error {
-		return w.waitForStep(x, func() error {
+		return w.wait(x, func() error {
 			id, err := started.Wait(ctx)
 			if err == nil && id != started.ID() {
 				w.violate("workflows", "%v waited for the errand %v, and got the result of %v", x, started.ID(), id)
