@@ -139,20 +139,8 @@ func (m *objectiveMonitor) check(ctx context.Context, task string) {
 	}
 
 	report := old
-	switch {
-	case m.isDropped(task, facts.Now-int64(droppedTaskDelay)):
-		report.Dropped, report.Violation = true, nil
-	case m.isDropped(task, facts.Now): // it may be moving to another process
-	case facts.Partial: // the overdue runs would seem to have finished
-	default:
-		if old.Dropped {
-			report.Dropped, report.Returned = false, facts.Now
-		}
-		facts.Summary.QuietSince = max(facts.Summary.QuietSince, report.Returned)
-
-		var finding objective.Finding
-		report.Verdict, finding = objective.Judge(old.Verdict, facts)
-		report.Violation = m.violation(ctx, task, old.Violation, &facts, &finding)
+	if !facts.Partial { // the overdue runs would seem to have finished
+		report = m.judge(ctx, task, &old, facts)
 	}
 	if ctx.Err() != nil { // the cause may be incomplete
 		return
@@ -165,6 +153,37 @@ func (m *objectiveMonitor) check(ctx context.Context, task string) {
 	case was != nil && is == nil && !report.Dropped:
 		m.log.Info("task meets its objective again", keyProblem, was.Problem.Kind, keySubject, task)
 	}
+}
+
+// judge returns the report that follows old.
+//
+// A task that a release has dropped may be moving to another process, or be retired. Its silence is
+// therefore no problem, but its runs still miss. The objective becomes inactive after droppedTaskDelay,
+// unless that would resolve a problem whose runs are still overdue.
+func (m *objectiveMonitor) judge(ctx context.Context, task string, old *objectiveReport, facts objective.Facts) objectiveReport {
+	report := *old
+	dropped := m.isDropped(task, facts.Now)
+	if old.Dropped {
+		if dropped {
+			return report
+		}
+		report.Dropped, report.Returned = false, facts.Now
+	}
+	facts.Summary.QuietSince = max(facts.Summary.QuietSince, report.Returned)
+
+	var finding objective.Finding
+	report.Verdict, finding = objective.Judge(old.Verdict, facts)
+	if dropped && old.Violation == nil {
+		finding.Silent = false
+	}
+
+	overdue := finding.Missing && finding.Overdue > 0
+	if !overdue && m.isDropped(task, facts.Now-int64(droppedTaskDelay)) {
+		report.Dropped, report.Violation = true, nil
+	} else {
+		report.Violation = m.violation(ctx, task, old.Violation, &facts, &finding)
+	}
+	return report
 }
 
 func (m *objectiveMonitor) isDropped(task string, since int64) (dropped bool) {

@@ -103,6 +103,70 @@ func TestLongDeploy_EndsObjectiveOfDroppedTask(t *testing.T) {
 	})
 }
 
+// The objective replaces the alert about the missing worker, so it must report the backlog itself.
+func TestLongDeploy_DroppedTaskWithBacklogMisses(t *testing.T) {
+	const firing, resolved = "firing: charge misses its objective", "resolved: charge misses its objective"
+	oneMinute := expecting(scheduler.Objective{Within: minute})
+
+	for _, remedy := range []string{"rollback", "cancel"} {
+		t.Run(remedy, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var p pager
+				deploy := deployer(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), p.option())
+				run := apitest.Enqueue(t, deploy(oneMinute), charge, script{}, scheduler.In(time.Second))
+
+				s := deploy()
+				wantMissed(t, s, minute+2*check, "once the run is overdue", "1 of 1 runs")
+				want := []objectiveRow{{Task: "charge", Within: "1m0s", State: "missed", Reason: problem(t, s), Runs: 1, Missed: 1, Overdue: 1}}
+				apitest.WantEqual(t, "objectives", listObjectives(t, s, console.Scope{}), want)
+				time.Sleep(3 * minute)
+				p.want(t, "after the deploy", firing)
+				wantMissed(t, s, hour, "while the run waits", "1 of 1 runs")
+				p.want(t, "while the run waits")
+
+				if remedy == "rollback" {
+					s = deploy(oneMinute)
+				} else {
+					apitest.NoError(t, s.Cancel(t.Context(), run.ID()))
+				}
+				wantMet(t, s, 15*minute, "after the "+remedy)
+				p.want(t, "after the "+remedy, resolved)
+			})
+		})
+	}
+}
+
+// A run that is not overdue leaves the objective inactive, and the usual alert takes its place.
+func TestLongDeploy_DroppedTaskWithLongDeadlineRaisesUsualAlert(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var p pager
+		deploy := deployer(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), p.option())
+		apitest.Enqueue(t, deploy(expecting(scheduler.Objective{Within: hour})), charge, script{}, scheduler.In(time.Second))
+
+		s := deploy()
+		time.Sleep(9 * minute)
+		p.want(t, "while the task may be moving")
+		wantMet(t, s, 2*hour, "once it is inactive")
+		p.want(t, "once it is inactive", "firing: No worker for charge")
+	})
+}
+
+func TestLongDeploy_TaskThatMovesInTimeDoesNotPage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var p pager
+		deploy := deployer(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTasks("charge"), p.option())
+		fiveMinutes := expecting(scheduler.Objective{Within: 5 * minute})
+		apitest.Enqueue(t, deploy(fiveMinutes), charge, script{}, scheduler.In(time.Second))
+
+		s := deploy()
+		wantMet(t, s, 4*minute, "before its worker starts")
+		remotetest.StartWorker(t, s, fiveMinutes)
+		wantMet(t, s, hour, "after the move")
+		apitest.WantEqual(t, "objectives", listObjectives(t, s, console.Scope{}), []objectiveRow{{Task: "charge", Within: "5m0s", State: "met", Runs: 1}})
+		p.want(t, "after the move")
+	})
+}
+
 func TestLongUpgrade_StoresObjectiveFromLevel10(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		deploy := deployer(t, expecting(tenMinutes))
