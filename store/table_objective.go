@@ -271,6 +271,10 @@ func (o objectiveReader) Dropped(task string, since int64) bool {
 	return false
 }
 
+func (o objectiveReader) Handled(task string, since int64) bool {
+	return !o.state.unhandledSince(task, since)
+}
+
 // firstDue returns when r first became due, or will. That is [Never] while it is blocked before
 // its first attempt. If r started before its task had an objective, the result may be too late.
 func (r *Run) firstDue() (Clock, int64) {

@@ -106,11 +106,11 @@ func (s *State) DroppedTasks(since int64) iter.Seq[DroppedTask] {
 
 // TaskDropped is the test of [State.DroppedTasks] for one task, which need not have schedules.
 func (s *State) TaskDropped(task string, since int64) bool {
-	if !s.lacksHandler(task) {
+	if !s.unhandledSince(task, since) {
 		return false
 	}
 	v := &s.taskDefaultsTable.byTask[task][0]
-	if v.Last == nil || v.Since > since || s.hasHandler(task) { // a worker need not register defaults
+	if v.Last == nil {
 		return false
 	}
 	for _, ses := range s.sessionTable.byID {
@@ -119,6 +119,12 @@ func (s *State) TaskDropped(task string, since int64) bool {
 		}
 	}
 	return false
+}
+
+// unhandledSince reports whether no process has had task after the elapsed time since.
+func (s *State) unhandledSince(task string, since int64) bool {
+	return s.lacksHandler(task) && s.taskDefaultsTable.byTask[task][0].Since <= since &&
+		!s.hasHandler(task) // a worker need not register defaults
 }
 
 // mayTick reports whether one of the schedules is neither paused nor finished. It examines

@@ -159,12 +159,12 @@ func (m *objectiveMonitor) check(ctx context.Context, task string) {
 //
 // A task that a release has dropped may be moving to another process, or be retired. Its silence is
 // therefore no problem, but its runs still miss. The objective becomes inactive after droppedTaskDelay,
-// unless that would resolve a problem whose runs are still overdue.
+// unless that would resolve a problem whose runs are still overdue. It stays inactive until a process
+// has the task again.
 func (m *objectiveMonitor) judge(ctx context.Context, task string, old *objectiveReport, facts objective.Facts) objectiveReport {
-	report := *old
-	dropped := m.isDropped(task, facts.Now)
+	report, delayAgo := *old, facts.Now-int64(droppedTaskDelay)
 	if old.Dropped {
-		if dropped {
+		if !m.isHandled(task, delayAgo) {
 			return report
 		}
 		report.Dropped, report.Returned = false, facts.Now
@@ -173,13 +173,13 @@ func (m *objectiveMonitor) judge(ctx context.Context, task string, old *objectiv
 
 	var finding objective.Finding
 	report.Verdict, finding = objective.Judge(old.Verdict, facts)
-	if dropped && old.Violation == nil {
+	if old.Violation == nil && m.isDropped(task, facts.Now) {
 		finding.Silent = false
 	}
 
 	overdue := finding.Missing && finding.Overdue > 0
-	if !overdue && m.isDropped(task, facts.Now-int64(droppedTaskDelay)) {
-		report.Dropped, report.Violation = true, nil
+	if !overdue && m.isDropped(task, delayAgo) {
+		report.Verdict, report.Dropped, report.Violation = objective.Dismiss(report.Verdict, facts), true, nil
 	} else {
 		report.Violation = m.violation(ctx, task, old.Violation, &facts, &finding)
 	}
@@ -189,6 +189,11 @@ func (m *objectiveMonitor) judge(ctx context.Context, task string, old *objectiv
 func (m *objectiveMonitor) isDropped(task string, since int64) (dropped bool) {
 	m.replica.View(func(st *store.State) { dropped = storeops.Table.Objectives(st).Dropped(task, since) })
 	return dropped
+}
+
+func (m *objectiveMonitor) isHandled(task string, since int64) (handled bool) {
+	m.replica.View(func(st *store.State) { handled = storeops.Table.Objectives(st).Handled(task, since) })
+	return handled
 }
 
 // save stores a task's report unless it is unchanged, or deletes it if report is nil. A report

@@ -26,16 +26,8 @@ const (
 
 // close reports whether there is evidence that an incident is over, and if so records its end.
 func (j *judge) close(in *Incident) bool {
-	line := j.all
-	if in.Tenant != 0 {
-		line = j.timeline(in.Tenant)
-	}
-	line = line.since(in.From)
-
-	cleared, over := in.From, false
-	if last := line.lastMiss(); last >= 0 {
-		cleared = line[last].to + 1
-	}
+	line, cleared := j.extent(in)
+	over := false
 	total := line.sum()
 	switch {
 	case in.Tenant != 0 && j.Summary.tenant(in.Tenant) == nil && total.overdue == 0: // it was erased, or its runs were canceled
@@ -54,10 +46,38 @@ func (j *judge) close(in *Incident) bool {
 	}
 
 	if over {
-		j.Cleared, j.Closed = max(j.Cleared, cleared), j.Now
-		j.Failures, j.Lates = j.Summary.failures, j.Summary.lates
+		j.recordEnd(cleared)
 	}
 	return over
+}
+
+// Dismiss ends the incidents of v without evidence of recovery. Their misses cannot open another.
+func Dismiss(v Verdict, f Facts) Verdict {
+	j := newJudge(v, f)
+	for _, in := range j.Incidents {
+		_, cleared := j.extent(&in)
+		j.recordEnd(cleared)
+	}
+	j.Incidents = nil
+	return j.Verdict
+}
+
+// extent returns the timeline of an incident, and the first due time after its misses.
+func (j *judge) extent(in *Incident) (line timeline, cleared int64) {
+	line = j.all
+	if in.Tenant != 0 {
+		line = j.timeline(in.Tenant)
+	}
+	line = line.since(in.From)
+	if last := line.lastMiss(); last >= 0 {
+		return line, line[last].to + 1
+	}
+	return line, in.From
+}
+
+func (j *judge) recordEnd(cleared int64) {
+	j.Cleared, j.Closed = max(j.Cleared, cleared), j.Now
+	j.Failures, j.Lates = j.Summary.failures, j.Summary.lates
 }
 
 // succeededSince reports whether a run of the incident has succeeded since it was opened.

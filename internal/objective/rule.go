@@ -81,9 +81,7 @@ func (f *Finding) Violated() bool { return f.Missing || f.Silent }
 
 // Judge returns the verdict that follows v, and the task's state. It does not modify v or f.Summary.
 func Judge(v Verdict, f Facts) (Verdict, Finding) {
-	slices.SortFunc(f.Unfinished, compareBuckets)
-	j := judge{Facts: f, Verdict: v}
-	j.all = j.timeline(0)
+	j := newJudge(v, f)
 	j.followTarget()
 
 	open := j.Incidents
@@ -106,6 +104,13 @@ type judge struct {
 	Facts
 	Verdict
 	all timeline
+}
+
+func newJudge(v Verdict, f Facts) *judge {
+	slices.SortFunc(f.Unfinished, compareBuckets)
+	j := &judge{Facts: f, Verdict: v}
+	j.all = j.timeline(0)
+	return j
 }
 
 // followTarget adapts the verdict to a new or changed objective. A looser one is judged afresh.

@@ -24,4 +24,7 @@ type Objectives interface {
 	// Dropped reports whether the last process that had the task was replaced by one without it, as
 	// of the given elapsed time. A process that is merely down does not count as replaced.
 	Dropped(task string, since int64) bool
+
+	// Handled reports whether any process has had the task after the given elapsed time.
+	Handled(task string, since int64) bool
 }

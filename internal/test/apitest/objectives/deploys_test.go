@@ -1,11 +1,14 @@
 package objectives_test
 
 import (
+	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/console"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
@@ -131,6 +134,9 @@ func TestLongDeploy_DroppedTaskWithBacklogMisses(t *testing.T) {
 				}
 				wantMet(t, s, 15*minute, "after the "+remedy)
 				p.want(t, "after the "+remedy, resolved)
+
+				wantMet(t, deploy(oneMinute), 15*minute, "in a later release with the task")
+				p.want(t, "in that release")
 			})
 		})
 	}
@@ -164,6 +170,71 @@ func TestLongDeploy_TaskThatMovesInTimeDoesNotPage(t *testing.T) {
 		wantMet(t, s, hour, "after the move")
 		apitest.WantEqual(t, "objectives", listObjectives(t, s, console.Scope{}), []objectiveRow{{Task: "charge", Within: "5m0s", State: "met", Runs: 1}})
 		p.want(t, "after the move")
+	})
+}
+
+func TestLongDeploy_ReturningTaskReportsOnlyNewMisses(t *testing.T) {
+	for _, tolerate := range []float64{0, 0.02} {
+		t.Run(fmt.Sprint(tolerate), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				deploy := deployer(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+				handler := expecting(scheduler.Objective{Within: minute, Tolerate: tolerate})
+				fail := func(s *scheduler.Scheduler, when string) {
+					for range 5 {
+						apitest.Enqueue(t, s, charge, script{Fails: true})
+					}
+					wantMissed(t, s, 3*minute, when, "5 of 5 runs")
+				}
+
+				fail(deploy(handler), "before it is dropped")
+				wantMet(t, deploy(), 15*minute, "once it is inactive")
+				s := deploy(handler)
+				wantMet(t, s, 15*minute, "after it returned")
+				fail(s, "after new failures")
+			})
+		})
+	}
+}
+
+func TestLongRemoteWorker_ReactivatesObjectiveBetweenChecks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		deploy := deployer(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTasks("charge"))
+		often := expecting(scheduler.Objective{Every: 5 * minute})
+		deploy(often)
+		s := deploy()
+		wantMet(t, s, 15*minute+2*time.Second, "once it is inactive")
+
+		stop := remotetest.StartStoppableWorker(t, s, often)
+		stop()
+		wantMissed(t, s, 6*minute, "after its worker has left", "no run has succeeded")
+	})
+}
+
+func TestLongDowntime_KeepsObjectiveOfDroppedTaskInactive(t *testing.T) {
+	handlers := []scheduler.Option{scheduler.WithHandler(apitest.Echo, apitest.Echoes), expecting(scheduler.Objective{Every: 2 * minute})}
+	apitest.RunSimCluster(t, func(string) []scheduler.Option { return slices.Clone(handlers) }, func(w *apitest.SimCluster) {
+		t := w.T
+		start := func(id string) {
+			w.Nodes[id] = w.NewNode(id, cluster.Config{Peers: w.Peers()})
+			apitest.NoError(t, w.Nodes[id].Start(t.Context()))
+			time.Sleep(check)
+		}
+		time.Sleep(check)
+
+		handlers = handlers[:1]
+		for _, id := range w.IDs {
+			w.Stop(id)
+			start(id)
+		}
+		time.Sleep(11 * minute)
+
+		for i, id := range w.IDs {
+			w.Stop(id)
+			time.Sleep(3 * minute)
+			got := listObjectives(t, w.Nodes[w.IDs[(i+1)%len(w.IDs)]], console.Scope{})
+			apitest.WantEqual(t, "objectives while "+id+" is down", got, []objectiveRow{{Task: "charge", Every: "2m0s", State: "inactive"}})
+			start(id)
+		}
 	})
 }
 

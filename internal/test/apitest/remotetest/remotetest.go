@@ -26,6 +26,19 @@ func StartWorker(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.Option)
 // StartNamedWorker is like [StartWorker], for a worker with the given name.
 func StartNamedWorker(t *testing.T, s *scheduler.Scheduler, name string, opts ...scheduler.Option) (partition func(bool)) {
 	t.Helper()
+	partition, _ = startWorker(t, s, name, opts)
+	return partition
+}
+
+// StartStoppableWorker is like [StartWorker], but returns a function that shuts the worker down.
+func StartStoppableWorker(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.Option) (stop func()) {
+	t.Helper()
+	_, stop = startWorker(t, s, scheduler.NewRunID().String(), opts)
+	return stop
+}
+
+func startWorker(t *testing.T, s *scheduler.Scheduler, name string, opts []scheduler.Option) (partition func(bool), stop func()) {
+	t.Helper()
 	network := serve(t, s, remote.AllowSchedules())
 	w, err := remote.NewWorker(remote.Config{
 		Name:      name,
@@ -36,23 +49,24 @@ func StartNamedWorker(t *testing.T, s *scheduler.Scheduler, name string, opts ..
 		t.Fatal(err)
 	}
 
-	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
+	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 	var running sync.WaitGroup
 	running.Go(func() {
 		if err := w.Run(ctx); err != nil && ctx.Err() == nil {
 			t.Errorf("remote worker: %v", err)
 		}
 	})
-	t.Cleanup(func() {
-		stop()
+	stop = func() {
+		cancel()
 		running.Wait()
-	})
+	}
+	t.Cleanup(stop)
 
 	time.Sleep(time.Second) // virtual; it registers its tasks
 	return func(cut bool) {
 		network.SetCut("worker", "node", cut)
 		network.SetCut("node", "worker", cut)
-	}
+	}, stop
 }
 
 // serve exposes s at node:rpc on a new network until the test ends.
