@@ -3,7 +3,7 @@ module github.com/escapement-go/scheduler/ai
 go 1.26.0
 
 require (
-	github.com/escapement-go/scheduler v0.0.0-20270104085429-5b911d84fb89
+	github.com/escapement-go/scheduler v0.0.0-20270104091507-7a0a7af835af
 	github.com/google/go-cmp v0.7.0
 	github.com/modelcontextprotocol/go-sdk v1.8.0
 	github.com/openai/openai-go/v3 v3.54.0
